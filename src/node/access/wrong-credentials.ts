@@ -45,7 +45,7 @@ const UNKNOWN_TOKEN =
 
 const NO_PASSWORDS =
   'The password sent is not a token. Aether does not accept account passwords for this request. Run aether login, ' +
-  'which offers to add a token to your Maven and Gradle settings.'
+  'which offers to add a token to your Maven and Gradle settings. Run it in the directory of your project.'
 
 /**
  * Values that clients send for an unset variable: an empty string, the unexpanded variable (Maven,

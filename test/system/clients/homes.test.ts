@@ -172,7 +172,7 @@ describe.skipIf(isSkipped).each(MAVEN_VERSIONS.slice(1))('Maven %s', (version) =
 
     await laptop.setUp(home, 'Maven')
     dead.requests.length = 0
-    await laptop.succeed('mvn', '-B', 'deploy')
+    expect(await laptop.succeed('mvn', '-B', 'deploy')).not.toContain('repositoryOrigins')
     expect(await admin.status(`public/${pomPath(app)}`)).toBe(200)
     expect(dead.requests).toEqual([])
 

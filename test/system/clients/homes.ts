@@ -176,7 +176,7 @@ export const GRADLE_HOMES: Record<string, (company: Company) => Home> = {
       '.gradle/init.d/company.gradle': companyScript(`url = '${url}/repository/maven-public'
       credentials { username = 'ann'; password = '${OLD}' }`),
     },
-    step: /401.*Remove the repositories and their passwords from .*company\.gradle/s,
+    step: /401.*Replace the password that .*company\.gradle/s,
     fix: { '.gradle/init.d/company.gradle': '' },
   }),
   'an HTTP proxy': ({ deadPort }) => {

@@ -1,6 +1,7 @@
 /** The changes that `--write` makes to the user's `gradle.properties` and `init.d`. */
 
 import { dirname, join } from 'node:path'
+import { looksLikeToken } from '../../../api-types/tokens.ts'
 import { gradleLogin } from '../../../base/build-settings/gradle.ts'
 import {
   gradleInitScript,
@@ -65,7 +66,15 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     const changed = withProperties(text, { ...gradleLogin(id, token), ...serverProperty })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
-  const notes = scripts.map((each) => describeScript(each, request))
+  const otherPasswords = [...stored]
+    .filter(([key, value]) => /^\w+Password$/.test(key) && !looksLikeToken(value))
+    .map(([key]) => key)
+    .filter((key) => key !== `${id}Password`)
+  const keptNote = `If a build sends ${otherPasswords.join(' or ')} to this server, give it the value of ${id}Password in ${path}.`
+  const notes = [
+    ...scripts.map((each) => describeScript(each, request)),
+    ...(otherPasswords.length > 0 && storesToken.value ? [keptNote] : []),
+  ]
   const isBypassed = script === undefined && request.access.proxies.hasCentral
   const problem = refused(
     `${oldScript.value.path} was not created by Aether, so it was not replaced`,

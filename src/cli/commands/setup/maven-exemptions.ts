@@ -37,7 +37,9 @@ export async function offerExemptions(
     if (!mirror || name === undefined || group === undefined || name === group) continue
     const [wanted, served] = await Promise.all([name, group].map((it) => membersOf(it, server)))
     if (wanted?.every((member) => served?.includes(member))) continue
-    const fact = plain(`The mirror hides the repository ${id}, because ${group} lacks ${name}.`)
+    const fact = plain(
+      `The mirror hides the repository ${id}, which is outside the group ${group}.`,
+    )
     const question = `${fact} Exempt it, and store your token for it in plain text? Maven may send that to any repository with this ID.`
     if (!((replaceMirror && replacePassword) ?? (await promptYesNo(question, environment)))) {
       const agreed = `${withSettingsOptions(command, access)} --replace-mirror --replace-password`
@@ -51,7 +53,7 @@ export async function offerExemptions(
     const mirrorId = chooseId({ id, url }, [...mirrorsOf(settings, plan), ...deployTargets], plan)
     const lines = mirrorLinesAt(`${plan.baseUrl}/repository/${name}`, mirrorId, id)
     settings = settings.addFirst('mirrors', lines.toSpliced(1, 0, `  ${addedMark(plan.id)}`))
-    notes.push(plain(`Maven reads the repository ${id} from ${name}.`))
+    notes.push(plain(`The repository ${id} is now exempt from the mirror.`))
   }
   return { settings, notes }
 }

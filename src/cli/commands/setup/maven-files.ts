@@ -16,7 +16,12 @@ import { checkMaven } from './check/maven.ts'
 import { REPLACED_NOTE } from './marks.ts'
 import { type MavenContext, readMavenContext, tryReadSettings } from './maven-context.ts'
 import { offerExemptions } from './maven-exemptions.ts'
-import { chooseOtherLogins, withOtherLogin } from './maven-logins.ts'
+import {
+  chooseOtherLogins,
+  describeUnknownLogins,
+  withOrigin,
+  withOtherLogin,
+} from './maven-logins.ts'
 import {
   conflictingMirrors,
   describeMirror,
@@ -96,6 +101,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   const notes = [
     ...describeRepositories(settings, before.value, plan, context, request),
     ...exempted.notes,
+    ...describeUnknownLogins(settings, plan, context),
     ...others.accepted.map((other) => `The <server> ${other} has your token too.`),
     ...(!storesOwn.value && request.token ? [`The password for ${id} was kept.`] : []),
     ...(direct.text === exempted.settings.text ? [] : [DIRECT_NOTE]),
@@ -108,7 +114,8 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     let changed = needsNoLogin ? settings : withToken(settings, id, ownToken)
     if (hasOwnMirror) changed = withSameLogin(changed, id, mirrorIdOf(id))
     for (const other of others.accepted) {
-      if (token !== undefined) changed = withOtherLogin(changed, other, token, plan)
+      if (token === undefined) break
+      changed = withOrigin(withOtherLogin(changed, other, token, plan), other, plan, context)
     }
     return [{ ...file.value, text: changed.text }]
   }

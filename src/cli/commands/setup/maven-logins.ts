@@ -4,7 +4,12 @@
  */
 import { looksLikeToken } from '../../../api-types/tokens.ts'
 import { whoAmI } from '../../../api-types/users.ts'
-import { isExternalUrl, mirrorIdOf, serverLines } from '../../../base/build-settings/maven.ts'
+import {
+  isExternalUrl,
+  mirrorIdOf,
+  mirrorLinesAt,
+  serverLines,
+} from '../../../base/build-settings/maven.ts'
 import { xmlText } from '../../../base/build-settings/snippet.ts'
 import { mirrorFor } from '../../../build-tools/mirror-of.ts'
 import { callApi } from '../../../client/api.ts'
@@ -86,6 +91,46 @@ export function withOtherLogin(
   const configuration = credentialHeaderIn(entry) ? undefined : childOf(entry, 'configuration')
   const kept = configuration ? [`  ${file.xmlOf(configuration)}`] : []
   return file.edit((xml) => supersede(xml, entry, lines.toSpliced(-1, 0, ...kept), REPLACED_NOTE))
+}
+
+/**
+ * Declares the URL of an ID that only the project knows, in a mirror of nothing. Maven 3.10 then
+ * sends the token only there, and does not warn. Older versions would warn of `<repositoryOrigins>`.
+ */
+export function withOrigin(
+  file: SettingsFile,
+  id: string,
+  plan: MirrorPlan,
+  context: MavenContext,
+): SettingsFile {
+  const login = findLogins(file, plan, context).find((each) => each.id === id)
+  const target = context.deployTargets.find((each) => each.id === id)
+  if (target === undefined || login?.isInSettings || file.entry('mirrors', id)) return file
+  const lines = mirrorLinesAt(target.url, id, NOTHING)
+  return file.add('mirrors', lines.toSpliced(1, 0, `  ${addedMark(plan.id)}`))
+}
+
+/** Names the passwords that may be for this server, which only a project's POM can tell. */
+export function describeUnknownLogins(
+  file: SettingsFile,
+  plan: MirrorPlan,
+  context: MavenContext,
+): readonly string[] {
+  if (context.deployTargets.length > 0) return []
+  const known = [
+    plan.id,
+    mirrorIdOf(plan.id),
+    ...findLogins(file, plan, context).map(({ id }) => id),
+  ]
+  const ids = file
+    .entries('servers')
+    .filter((entry) => passwordIn(entry) !== '' && !looksLikeToken(passwordIn(entry)))
+    .map((entry) => textIn(entry, 'id'))
+    .filter((id) => !known.includes(id))
+  if (ids.length === 0) return []
+  return [
+    `The passwords for ${ids.join(', ')} were kept. If a project deploys to this server with such an ID, run this command again in its directory.`,
+  ]
 }
 
 function findLogins(file: SettingsFile, plan: MirrorPlan, context: MavenContext): readonly Login[] {

@@ -99,6 +99,15 @@ describe('a server with another ID', () => {
     await expectUndone()
   })
 
+  test('is named if nothing tells where it leads', async () => {
+    const { user } = userWith({
+      [SETTINGS]: settings(servers({ uploads: 'old' })),
+      '.gradle/gradle.properties': 'nexusPassword=old',
+    })
+    expect(await user.ok(WRITE)).toMatch(/passwords for uploads were kept.*in its directory/)
+    expect(await user.ok('setup gradle --write')).toContain('If a build sends nexusPassword')
+  })
+
   test('keeps a valid token of its own', async () => {
     const own = (await admin.createToken('own --role deploy')).token
     const { user, passwords } = userWith({ [SETTINGS]: settings(servers({ nexus: own }), nexus()) })

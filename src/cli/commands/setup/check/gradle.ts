@@ -86,5 +86,8 @@ function adviceFor(
     .filter((script) => script !== join('init.d', `${access.id}.gradle`))
     .map((script) => join(home, script))
   if (scripts.length === 0 || cause === 'tool') return undefined
-  return `Remove the repositories and their passwords from ${scripts.join(' and ')}.`
+  if (cause === 'credentials') {
+    return `Replace the password that ${scripts.join(' or ')} sends with your token, which is ${access.id}Password in ${path}.`
+  }
+  return `Remove the repositories from ${scripts.join(' and ')}.`
 }

@@ -144,6 +144,8 @@ class MavenUndo {
           : element.name === 'server' || id === this.#id
       if (isIdTaken || !shouldRestore) continue
       this.#file = this.#file.edit((text) => replace(text, comment, xml))
+      const removal = this.#steps.indexOf(`removed the ${element.name} ${id}`)
+      if (removal >= 0) this.#steps.splice(removal, 1)
       this.#steps.push(`restored the ${element.name} ${id}`)
     }
   }
