@@ -15,9 +15,19 @@ const AWAY_MS = 15_000
 
 const directory = temporaryDirectory()
 const SLOW = join(directory, 'slow')
+
+/**
+ * The program, which listens no sooner than `AWAY_MS` after its start. A pause before the start would
+ * add to the start's own time, and exceed the instances' lease on a busy machine.
+ */
 const LAUNCHER = `import { existsSync } from 'node:fs'
+import { Server } from 'node:net'
 if (existsSync('${SLOW}') && !process.argv.includes('--check')) {
-  await new Promise((resolve) => setTimeout(resolve, ${AWAY_MS}))
+  const { listen } = Server.prototype
+  Server.prototype.listen = function (...args) {
+    setTimeout(() => listen.apply(this, args), Math.max(0, ${AWAY_MS} - performance.now()))
+    return this
+  }
 }
 await import('${join(ROOT, 'bin/aether.mjs')}')`
 
