@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -66,6 +66,7 @@ test('every value and type that the previous release exports has a compatible de
   const directory = mkdtempSync(join(tmpdir(), 'aether-released-types-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const released = unpackReleasedProgram(PREVIOUS_RELEASE, directory)
+  symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
   for (const name of MODULES) {
     const path = `lib/slice/${name}.js`
     const program = comparisonProgram(join(released, path), join(ROOT, path))

@@ -100,25 +100,16 @@ test('a clean-up spares what a blueprint runs', async () => {
   expect(listed).toMatchObject([{ artifact: 'com.acme:hello:2' }])
 })
 
-test('read_only excludes the previous artifact-repo, and the other way round', async () => {
+test('the previous artifact-repo runs on this node, and sets read_only', async () => {
   const home = temporaryDirectory()
   const infra = join(unpackReleasedProgram(PREVIOUS_RELEASE, home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
-  const node = await startNode(home)
+  const node = await startNode(home, { port: await freePort() })
   await node.json('infra', 'install', join(infra, old))
-  const goBack = () =>
-    node.send(
-      'PUT',
-      '/api/v1/services/artifact-repo',
-      JSON.stringify({ version: PREVIOUS_RELEASE }),
-    )
-  await node.json('repo', 'add', 'archive', '--type', 'hosted')
-  await node.json('repo', 'set', 'archive', '--read-only')
-  expect(await (await goBack()).text()).toContain('would ignore')
-  await node.json('repo', 'remove', 'archive')
-  expect((await goBack()).status).toBe(202)
-  const { stderr } = await node.run('repo', 'add', 'archive', '--type', 'hosted', '--read-only')
-  expect(stderr).toMatch(/would ignore this|unknown key/)
+  await node.json('infra', 'upgrade', 'artifact-repo', PREVIOUS_RELEASE)
+  expect((await node.json('infra', 'list')).services[0].version).toBe(PREVIOUS_RELEASE)
+  await node.json('repo', 'set', 'releases', '--read-only')
+  expect(await (await node.send('PUT', jarPath('lib'), 'a')).text()).toContain('read-only')
 })
 
 test('the trash gives way when the disk runs short', async ({ skip }) => {
