@@ -1,13 +1,24 @@
 /** Bundles the web console for browsers. `src/node/ui/console.ts` serves the result. */
+
 import { basename } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
-import { build, type Metafile } from 'esbuild'
+import { build, type Metafile, type Plugin } from 'esbuild'
 import type { ConsoleManifest } from '../src/node/ui/console.ts'
 
 export const BROWSERS = ['chrome120', 'firefox121', 'safari17.4']
 
 const SCRIPT = 'src/console/main.tsx'
 const STYLE = 'src/console/style.css'
+
+/** `tldts` does not declare that it has no side effects, so its 100 KB would stay although unused. */
+const withoutUnusedSuffixList: Plugin = {
+  name: 'without-unused-suffix-list',
+  setup({ onResolve }) {
+    const path = fileURLToPath(import.meta.resolve('tldts'))
+    onResolve({ filter: /^tldts$/ }, () => ({ path, sideEffects: false }))
+  },
+}
 
 /**
  * Returns the console's files and the paths of the bundled sources. The manifest is last, so that
@@ -33,6 +44,7 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
       // The package is CommonJS, so its unused writer would be bundled too.
       'dot-properties': 'dot-properties/lib/parse.js',
     },
+    plugins: [withoutUnusedSuffixList],
     // Repeated from tsconfig.json, which esbuild ignores when Aether is installed in node_modules.
     jsx: 'automatic',
     jsxImportSource: 'preact',
