@@ -112,7 +112,7 @@ export class UpstreamPoms {
     const current = upstreams.find((each) => settingsKeyOf(each) === settingsKeyOf(proxy))
     if (current === undefined) return false
     if (policy.checkBlocks(layout) ?? policy.checkBeforeFetch(current, layout)) return false
-    const verdict = await ownership.judge(upstreams, layout)
+    const verdict = await ownership.judge(upstreams, layout, { mayWait: false })
     if (!verdict.ok || !verdict.value.queried.includes(current)) return false
     const stored = await this.#members.find(readable.value, layout)
     return stored.ok && stored.value === undefined

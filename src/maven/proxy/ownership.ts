@@ -76,9 +76,11 @@ export class Ownership {
     this.#parts = parts
   }
 
+  /** With `mayWait`, a new claim's check is awaited, since Maven keeps a 404 for a day. */
   async judge(
     proxies: readonly ProxyRepository[],
     layout: UpstreamPath,
+    { mayWait = true } = {},
   ): Promise<Result<Verdict, Refusal>> {
     const group = coveringGroup(this.#parts.privateGroups, layout.artifactDirectory)
     if (group !== undefined) {
@@ -93,7 +95,7 @@ export class Ownership {
       else excludedBySettings.push({ proxy, ...exclusion })
     }
     if (permitted.length === 0) return ok<Verdict>({ queried: [], excluded: excludedBySettings })
-    const decided = await this.#judgeByClaims(permitted, layout)
+    const decided = await this.#judgeByClaims(permitted, layout, mayWait)
     if (!decided.ok) return decided
     const allExcluded = [...excludedBySettings, ...decided.value.excluded]
     return ok<Verdict>({ ...decided.value, excluded: allExcluded })
@@ -167,10 +169,11 @@ export class Ownership {
   async #judgeByClaims(
     proxies: readonly ProxyRepository[],
     layout: UpstreamPath,
+    mayWait: boolean,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
     const [found, ownGroup] = await Promise.all([
-      this.#findClaims(layout),
+      mayWait ? this.#findAnswered(layout) : this.#parts.claims.find(targetsCovering(layout)),
       this.#asOwnGroup(layout),
     ])
     if (!found.ok) return found
@@ -179,7 +182,8 @@ export class Ownership {
       found.value.some(({ entry }) => isSharedWith(entry, proxy)),
     )
     const claim = found.value.find(({ target, entry }) => claimsTarget(target, entry))
-    if (ownGroup.value && claim === undefined) return this.#judgeByClaims(proxies, ownGroup.value)
+    if (ownGroup.value && claim === undefined)
+      return this.#judgeByClaims(proxies, ownGroup.value, mayWait)
     const isOfSnapshot = layout.kind === 'artifact' && isSnapshot(layout.baseVersion)
     // Central has no SNAPSHOTs, so its answer says nothing about them.
     const check = isOfSnapshot ? undefined : checkOf(found.value)
@@ -218,8 +222,8 @@ export class Ownership {
     return ok(entry.value?.kind === 'claimed' ? anyArtifactIn(layout.directory) : undefined)
   }
 
-  /** Finds the claims on a path. Maven keeps a 404 for a day, so a pending answer is awaited. */
-  async #findClaims(layout: UpstreamPath): Promise<Result<readonly FoundClaim[], Refusal>> {
+  /** Finds the claims on a path, after a brief wait if Central's answer is pending. */
+  async #findAnswered(layout: UpstreamPath): Promise<Result<readonly FoundClaim[], Refusal>> {
     const { claims, awaitAnswers } = this.#parts
     const targets = targetsCovering(layout)
     const found = await claims.find(targets)

@@ -29,6 +29,10 @@ export class Network {
     this.#clock = clock
   }
 
+  async isInternal(): Promise<boolean> {
+    return false
+  }
+
   get(remote, path, headers = {}) {
     const isGuess = 'aether-guess' in headers
     return this.#pools
