@@ -93,13 +93,21 @@ async function openWorld() {
       if (taken.length === 0) return
       deletions.push({ id: (await admin('trash', {})).items[0].deletion, builds: taken })
     },
-    /** A block would reject the restore. */
+    /** Also restores what the newest build of a restored `lib` needs. A block would reject the restore. */
     async restore() {
       model.blocked.clear()
       opened.block()
-      const { id, builds = [] } = deletions.pop() ?? {}
+      const isInTrash = (build) => !model.stored.includes(build)
+      const { id, builds = [] } = deletions.findLast((it) => it.builds.some(isInTrash)) ?? {}
       if (id) expect(await admin('restore', { deletion: id })).toMatchObject({ skippedItems: 0 })
-      model.stored = deployed.filter((it) => model.stored.includes(it) || builds.includes(it))
+      const hasLib = builds.some((it) => it.artifact === 'lib')
+      const needs = hasLib && deployed.findLast((it) => it.artifact === 'lib').needs
+      // The builds of a version that were deleted together come back together.
+      const holder = deletions.find((it) => it.builds.some(({ name }) => name === needs))
+      const needed = holder?.builds.filter((it) => it.artifact === 'core') ?? []
+      const restored = [...builds, ...needed]
+      model.stored = deployed.filter((it) => !isInTrash(it) || restored.includes(it))
+      for (const each of deletions) each.builds = each.builds.filter(isInTrash)
     },
   }
   async function check() {
