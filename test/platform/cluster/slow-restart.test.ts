@@ -12,20 +12,19 @@ import { NODES, Site } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const AWAY_MS = 15_000
+/** Stopping, reconnecting and loading the repository take the rest of `AWAY_MS`, and a little more. */
+const SILENT_MS = 13_000
 
 const directory = temporaryDirectory()
 const SLOW = join(directory, 'slow')
 
-/**
- * The program, which listens no sooner than `AWAY_MS` after its start. A pause before the start would
- * add to the start's own time, and exceed the instances' lease on a busy machine.
- */
+/** The program, which listens no sooner than `SILENT_MS` after its start. */
 const LAUNCHER = `import { existsSync } from 'node:fs'
 import { Server } from 'node:net'
 if (existsSync('${SLOW}') && !process.argv.includes('--check')) {
   const { listen } = Server.prototype
   Server.prototype.listen = function (...args) {
-    setTimeout(() => listen.apply(this, args), Math.max(0, ${AWAY_MS} - performance.now()))
+    setTimeout(() => listen.apply(this, args), Math.max(0, ${SILENT_MS} - performance.now()))
     return this
   }
 }
@@ -84,6 +83,18 @@ async function applyWith(version: string): Promise<void> {
   await succeed('blueprint', 'apply', 'a.toml')
 }
 
+/** Resolves with the time from the node's first refused request until it is ready again. */
+async function measureAbsence(id: string, isOver: () => boolean): Promise<number> {
+  let goneMs: number | undefined
+  for (let isLast = false; !isLast; await sleep(100)) {
+    isLast = isOver()
+    const answer = await sendRequest(`${site.arena.node(id).origin}/health/ready`).catch(() => undefined)
+    if (answer === undefined) goneMs ??= performance.now()
+    else if (goneMs !== undefined && answer.status === 200) return performance.now() - goneMs
+  }
+  return 0
+}
+
 test.each([PREVIOUS_RELEASE, VERSION])(
   'no order fails with the library of %s',
   async (version) => {
@@ -106,14 +117,16 @@ test.each([PREVIOUS_RELEASE, VERSION])(
         await sleep(20)
       }
     })
+    const absences = Promise.all(NODES.map((id) => measureAbsence(id, () => isOver)))
     try {
-      const { restarted } = JSON.parse(await succeed('cluster', 'rolling-restart', '--json'))
-      expect(restarted.map(({ seconds }) => seconds * 1_000 > AWAY_MS)).toEqual([true, true, true])
+      await succeed('cluster', 'rolling-restart')
     } finally {
       isOver = true
       await Promise.all(customers)
     }
-    console.log(`${count} orders`)
+    const awayMs = await absences
+    console.log(`${count} orders, and nodes away for ${awayMs.map(Math.round)} ms`)
+    expect(Math.min(...awayMs)).toBeGreaterThanOrEqual(AWAY_MS)
     expect(failures, failures.length > 0 ? await succeed('logs', 'order-system') : '').toEqual([])
     expect(count).toBeGreaterThan(100)
   },
