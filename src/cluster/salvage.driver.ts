@@ -100,6 +100,7 @@ const NOT_COPIED = new Set([
   'scrub.json',
   'lost+found',
   'runner',
+  'instance-tmp',
   'node-process.json',
 ])
 

@@ -75,7 +75,7 @@ test('calls reach whole and partitioned caches through every node', async () => 
 
 test('three nodes are one Redis with the settings of the blueprint', async () => {
   const tooMany = apply('[caches]\nreplicas = 5\nwrite_quorum = 4\n')
-  await expect(tooMany).rejects.toThrow(/shop.toml:7: .*only 3 nodes/)
+  await expect(tooMany).rejects.toThrow(/line 7: .*only 3 nodes/)
   await apply('[caches]\nreplicas = 3\nwrite_quorum = 3\n')
   for (const node of NODES) await open(node, '0')
   await write(await open('n3', '5'), 'set', 'session', 'ann')
