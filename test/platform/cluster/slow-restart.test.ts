@@ -88,7 +88,9 @@ async function measureAbsence(id: string, isOver: () => boolean): Promise<number
   let goneMs: number | undefined
   for (let isLast = false; !isLast; await sleep(100)) {
     isLast = isOver()
-    const answer = await sendRequest(`${site.arena.node(id).origin}/health/ready`).catch(() => undefined)
+    const answer = await sendRequest(`${site.arena.node(id).origin}/health/ready`).catch(
+      () => undefined,
+    )
     if (answer === undefined) goneMs ??= performance.now()
     else if (goneMs !== undefined && answer.status === 200) return performance.now() - goneMs
   }
