@@ -103,11 +103,12 @@ export class BringUp {
       await this.#slicesStart
       readiness.areVersionsStored = true
     }
-    await wait.until(
-      () => cluster.catchUpReason() === undefined && slices.notReadyReason() === undefined,
-    )
+    await wait.until(() => slices.notReadyReason() === undefined)
     if (!wait.isStopped) await this.#parts.certificates.open(() => wait.untilAvailable())
+    // Instances that have outlived the restart stop when their lease ends, so its renewal must not
+    // wait for the partitions, which take longer the more has been written.
     if (!wait.isStopped) await platform.open(() => wait.untilAvailable())
+    await wait.until(() => cluster.catchUpReason() === undefined)
     readiness.isOutdated = false
     await this.restarts.markReady()
     // Create the token last: if it is only printed, it would be lost if a later step failed.

@@ -12,22 +12,14 @@ import { NODES, Site } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const AWAY_MS = 15_000
-/** Stopping, reconnecting and loading the repository take the rest of `AWAY_MS`, and a little more. */
-const SILENT_MS = 13_000
 
 const directory = temporaryDirectory()
 const SLOW = join(directory, 'slow')
 
-/** The program, which listens no sooner than `SILENT_MS` after its start. */
+/** The program, after a pause. */
 const LAUNCHER = `import { existsSync } from 'node:fs'
-import { Server } from 'node:net'
-if (existsSync('${SLOW}') && !process.argv.includes('--check')) {
-  const { listen } = Server.prototype
-  Server.prototype.listen = function (...args) {
-    setTimeout(() => listen.apply(this, args), Math.max(0, ${SILENT_MS} - performance.now()))
-    return this
-  }
-}
+import { setTimeout as sleep } from 'node:timers/promises'
+if (existsSync('${SLOW}') && !process.argv.includes('--check')) await sleep(${AWAY_MS})
 await import('${join(ROOT, 'bin/aether.mjs')}')`
 
 const site = new Site()
