@@ -117,10 +117,10 @@ describe('a manual installation with the unit of 0.6.0', SUITE, () => {
     await machine().run(`apt-get install -y libatomic1
       mkdir /opt/aether/bin
       ln -s ../lib/node_modules/aether/bin/aether.mjs /opt/aether/bin/aether
-      useradd --system aether
+      useradd --system --create-home aether
       cp ${home}/deploy/aether.service /etc/systemd/system/
       systemctl enable --now aether`)
-    const printToken = "journalctl -u aether -o cat | grep -o 'aether_[A-Za-z0-9_-]\\{20,\\}'"
+    const printToken = 'sudo -iu aether sh /opt/aether/bin/aether token show-admin 2>/dev/null'
     await machine().until(printToken)
     token = await machine().run(printToken)
     const aether = `AETHER_TOKEN=${token} sh /opt/aether/bin/aether`
