@@ -2,7 +2,7 @@
 #
 #   docker build --tag aether .
 #
-# BASE is a Debian 13 or Ubuntu image with Node.js 26.9 or newer. Only the libraries that Node.js
+# BASE is a Debian 13 or Ubuntu image with Node.js 26.10 or newer. Only the libraries that Node.js
 # loads are copied from it, so the final image has no shell and no package manager.
 ARG BASE=node:26-trixie-slim
 

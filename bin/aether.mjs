@@ -8,8 +8,11 @@
 const { existsSync, mkdirSync, readdirSync, readFileSync, statSync } =
   process.getBuiltinModule?.('node:fs') ?? {}
 
-/** The first release with every API that Aether uses. Before it, `node:ffi` needs a flag. */
-const NODE_NEEDED = '26.9'
+/**
+ * The first release on which Aether works. Up to 26.8 `node:ffi` needs a flag, and on 26.9 a slice's
+ * HTTP server does not finish closing while it has a multiplexed call.
+ */
+const NODE_NEEDED = '26.10'
 
 /** The systemd unit does not retry a start that ends with this code. */
 const EXIT_NEEDS_OPERATOR = 78

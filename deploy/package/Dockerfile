@@ -2,7 +2,7 @@
 #
 #   docker build --file deploy/package/Dockerfile --output . .
 #
-# BASE is a Debian 13 or Ubuntu image with Node.js 26.9 or newer. PLATFORM is linux-x64 or
+# BASE is a Debian 13 or Ubuntu image with Node.js 26.10 or newer. PLATFORM is linux-x64 or
 # linux-arm64, and by default this machine's.
 ARG BASE=node:26-trixie-slim
 

@@ -61,13 +61,13 @@ test.skipIf(process.platform !== 'linux')(
   },
 )
 
-test.each(['16.20.2', '24.11.0', '26.8.2'])(
+test.each(['16.20.2', '24.11.0', '26.9.0'])(
   'tells Node %s which Node it needs',
   async (version) => {
     expect(await run(plantForNode(version), [])).toEqual({
       exitCode: 78,
       stdout: '',
-      stderr: `aether: ${process.execPath} is Node ${version}, but Aether needs 26.9 or newer: install it from https://nodejs.org\n`,
+      stderr: `aether: ${process.execPath} is Node ${version}, but Aether needs 26.10 or newer: install it from https://nodejs.org\n`,
     })
   },
 )
@@ -80,7 +80,7 @@ test.each([`${manifest.engines.node.slice(2)}.0`, '26.10.0', '27.0.0'])(
 )
 
 test('runs under a unit of 0.12.0, which starts it with sh', async () => {
-  const ran = await watch(spawn('/bin/sh', [plantForNode('26.9.0'), 'start', 'a b']))
+  const ran = await watch(spawn('/bin/sh', [plantForNode('26.10.0'), 'start', 'a b']))
   expect(ran).toEqual({ exitCode: 0, stdout: '["start","a b"]', stderr: '' })
 })
 
