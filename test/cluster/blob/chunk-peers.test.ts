@@ -22,6 +22,7 @@ const digest = hex(sha256(bytes)) as Digest
 
 const opened: { peers: ChunkPeers; storage: Storage }[] = []
 afterEach(async () => {
+  vi.useRealTimers()
   for (const { peers, storage } of opened.splice(0)) {
     await peers.close()
     await storage.close()
@@ -89,6 +90,8 @@ test('a sweep removes what a sender has left, even if that sender is back at onc
 })
 
 test('a peer is asked for so many segments at a time, however many are wanted', async () => {
+  // On a busy machine, the last reads would otherwise time out in the queue.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const network = new NetworkTwin()
   const peers = await open(network, a)
   let [reading, most] = [0, 0]
