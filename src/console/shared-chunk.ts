@@ -1,12 +1,36 @@
 /**
- * The small modules that only some bundles use. esbuild makes a chunk for each combination of
- * bundles, and small chunks compress badly. Every bundle imports this file, so they share one chunk.
+ * The modules that several bundles use. esbuild makes a chunk for each combination of bundles, and
+ * one chunk compresses better than several. Every bundle imports this file, so they share one.
  */
+import '../api-types/claims-text.ts'
+import '../api-types/token-expiry.ts'
+import '../api-types/trash-retention.ts'
+import '../api-types/upgrades-text.ts'
+import '../base/own-value.ts'
+import '../maven/model/path.ts'
+import '../safeguards/bypass.ts'
+import './admin/components/confirm-button.tsx'
+import './admin/components/filter-bar.tsx'
+import './admin/components/rotate-button.tsx'
+import './admin/components/secret-dialog.tsx'
+import './admin/components/token-use.tsx'
+import './admin/refresh.ts'
+import './api/confirm-plan.ts'
+import './api/use-pages.ts'
 import './code/links.ts'
 import './components/caveats.tsx'
 import './components/code.tsx'
+import './components/contents-card.tsx'
+import './components/download-link.tsx'
+import './components/more-button.tsx'
+import './components/plot.tsx'
 import './components/table.tsx'
+import './components/table-card.tsx'
 import './developer/advisories/columns.tsx'
+import './developer/advisories/findings-card.tsx'
+import './developer/advisories/set-status.tsx'
+import './developer/affected.tsx'
+import './developer/build-setup.tsx'
 import './developer/links.ts'
 import './shell/current-page.tsx'
 import './shell/layout.tsx'
