@@ -70,6 +70,8 @@ export const SliceSummary = z.object({
   /** The desired (`wanted`) and `healthy` instance counts. */
   wanted: z.number(),
   healthy: z.number(),
+  /** How many of the `healthy` instances run another revision, as during a rollout. */
+  outdated: z.optional(z.number()),
   /** The range within which the autoscaler adjusts `wanted`. */
   autoscaling: z.optional(z.object({ min: z.number(), max: z.number() })),
   /** Number of routed requests to all instances of the slice. */
@@ -116,6 +118,14 @@ const BlueprintSummary = z.object({
   ),
 })
 
+const RolloutFailure = z.object({
+  revision: z.number(),
+  slice: z.string(),
+  instance: z.optional(z.string()),
+  reason: z.string(),
+  log: Texts,
+})
+
 export const BlueprintStatus = z.extend(BlueprintSummary, {
   ...WithPlan,
   /** Recent revisions that never became healthy, or were stopped as canaries. */
@@ -138,15 +148,7 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   startTimeoutMs: z.optional(z.number()),
   stopTimeoutMs: z.optional(z.number()),
   /** Why the last change failed or was rolled back. */
-  failure: z.optional(
-    z.object({
-      revision: z.number(),
-      slice: z.string(),
-      instance: z.optional(z.string()),
-      reason: z.string(),
-      log: Texts,
-    }),
-  ),
+  failure: z.optional(RolloutFailure),
   /** The latest decisions of the autoscaler, oldest first. */
   scalingDecisions: z.optional(
     z.array(
@@ -298,11 +300,14 @@ export const getBlueprintHistory = endpoint({
     versions: z.array(
       z.extend(Revision, {
         hasFailed: z.boolean(),
-        /** Whether it was a canary until another version was applied. */
+        failure: z.optional(RolloutFailure),
+        /** Whether it was a canary until it was stopped, or another version was applied. */
         isEndedCanary: z.optional(z.boolean()),
         text: z.string(),
       }),
     ),
+    /** The revision that a rollback restores by default. Absent if there is none, or a canary. */
+    rollbackRevision: z.optional(z.number()),
   }),
 })
 

@@ -182,6 +182,7 @@ export class Platform {
       state,
       newRequestId,
       statusReports,
+      history: this.history,
       unknown,
     })
     this.#taskParts = this.#createTaskParts()

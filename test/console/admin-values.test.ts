@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import * as z from 'zod/mini'
+import { showHealthy } from '../../src/api-types/blueprints-text.ts'
 import { redriveDeadLetters } from '../../src/api-types/messaging.ts'
-import { showHealthy } from '../../src/console/admin/applications/health.ts'
 import { parseSliceCoordinates } from '../../src/console/admin/applications/slice-coordinates.ts'
 import { timesOf, valuesOf } from '../../src/console/admin/cluster/request-series.ts'
 import { changesOf, formSettings } from '../../src/console/admin/repositories/settings.ts'

@@ -20,12 +20,14 @@ import {
 import { withRolloutStart } from '../state/revisions.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { approvalWrites } from './approval-writes.ts'
+import type { PlatformHistory } from './history.driver.ts'
 import { pinConditions } from './secret-versions.ts'
 
 export type BlueprintStoreOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
+  readonly history: PlatformHistory
 }
 
 /**
@@ -44,7 +46,7 @@ export class BlueprintStore {
    * is undefined. Calls `change` again if the record was modified concurrently. The operations from
    * `related` are part of the same atomic write. Fails if another blueprint owns one of the routes,
    * a newly used secret has changed, or the data of a deleted blueprint of this name is still being
-   * removed.
+   * removed. A failure that the change clears moves to the history.
    */
   async change(
     name: string,
@@ -54,7 +56,7 @@ export class BlueprintStore {
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
     related?: (records: Records, after: BlueprintRecord | undefined) => ControlChange,
   ): Promise<Result<RecordChange, PlatformRefusal>> {
-    const { control, state, newRequestId } = this.#options
+    const { control, state, newRequestId, history } = this.#options
     const key = BLUEPRINTS + name
     return retryOnConflict(err(CONTENDED), async () => {
       const read = await state.read()
@@ -96,7 +98,11 @@ export class BlueprintStore {
       }
       const written = await control.write(operations, { preconditions, requestId: newRequestId() })
       await state.read()
-      return written.ok ? ok({ before: found?.record, after }) : writeFailure(written.error)
+      if (!written.ok) return writeFailure(written.error)
+      const failure = found?.record.failure
+      if (failure && after && !after.failure)
+        await history.amend(name, failure.revision, { failure })
+      return ok({ before: found?.record, after })
     })
   }
 }

@@ -145,6 +145,17 @@ export function sizeLimitViolation(
   return `${instances} instances exceed the limit for one blueprint: split it into several blueprints`
 }
 
+/** Returns why the cluster cannot run these slices of a blueprint, if it cannot. */
+export function capacityProblem(
+  desired: Pick<Deployment, 'name' | 'slices'>,
+  running: readonly DeployedSlice[],
+  records: Records,
+  hosts: readonly Host[],
+): string | undefined {
+  const [placementFault] = placementFaults(desired.name, running, records, hosts)
+  return placementFault?.detail ?? sizeLimitViolation(desired, running)
+}
+
 const DEPLOYMENT_BYTES_MAX = 22 * 1_024
 /**
  * Size of an instance entry in an assignment, excluding the blueprint and slice names. It allows

@@ -1,7 +1,7 @@
 import type { rollBackBlueprint } from '../../api-types/blueprints.ts'
 import type { Infer } from '../../api-types/endpoint.ts'
 import type { Preview } from '../../base/confirm-plan.ts'
-import type { BlobStore, ControlStore } from '../../base/port.ts'
+import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
@@ -13,14 +13,15 @@ import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
-import { BlueprintStore } from './blueprint-store.driver.ts'
+import { BlueprintStore, type BlueprintStoreOptions } from './blueprint-store.driver.ts'
 import { canaryNotes, withoutCanary } from './canary.ts'
 import { auditDetail } from './changes.ts'
-import type { Author } from './checks.ts'
-import type { PastVersion, PlatformHistory } from './history.driver.ts'
+import { type Author, capacityProblem } from './checks.ts'
+import { deploymentOf, type PastVersion } from './history.driver.ts'
 import { entryWithAlias, expiredVersions, missingHistoryEntry } from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
+import { keepScale } from './kept-scale.ts'
 import {
   checkInheritance,
   type Deletion,
@@ -35,19 +36,18 @@ import { blockedRollback, rollbackTarget } from './rollback-target.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
 import { isAddedTo, planOf, type Submission, withPromotion, withSubmission } from './submission.ts'
 
-export type DeploymentsOptions = PreflightOptions & {
-  readonly control: ControlStore
-  readonly blobs: BlobStore
-  readonly history: PlatformHistory
-  readonly directories: DataDirectories
-  readonly maps: SliceMaps
-  readonly audit: AuditRecorder
-  /**
-   * Schedules the deletion of a blueprint's maps and files, for when its instances have stopped.
-   */
-  readonly deleteData: (blueprint: string) => void
-  readonly report: Report
-}
+export type DeploymentsOptions = PreflightOptions &
+  BlueprintStoreOptions & {
+    readonly blobs: BlobStore
+    readonly directories: DataDirectories
+    readonly maps: SliceMaps
+    readonly audit: AuditRecorder
+    /**
+     * Schedules the deletion of a blueprint's maps and files, for when its instances have stopped.
+     */
+    readonly deleteData: (blueprint: string) => void
+    readonly report: Report
+  }
 
 type ApplyOptions = {
   readonly isDryRun?: boolean
@@ -87,11 +87,10 @@ export class Deployments {
   readonly #preflight: Preflight
 
   constructor(options: DeploymentsOptions) {
-    const { control, state, newRequestId } = options
     this.#options = options
     this.#keptJars = new KeptJars(options.blobs, options.artifacts)
     this.#preflight = new Preflight(options, this.#keptJars)
-    this.#store = new BlueprintStore({ control, state, newRequestId })
+    this.#store = new BlueprintStore(options)
   }
 
   /**
@@ -211,12 +210,16 @@ export class Deployments {
     if (!target.ok) return target
     const blocks = await this.#keptJars.blockReasons(target.value.slices)
     if (blocks.length > 0 && !allowBlocked) return err(blockedRollback(target.value, blocks))
-    return this.#reapply(target.value, blocks, author, options)
+    return this.#reapply(target.value, current, blocks, author, options)
   }
 
-  /** Applies a past revision with the current secrets, since an old value may have been revoked. */
+  /**
+   * Applies a past revision with the scaled instance counts, and with the current secrets, since an
+   * old value may have been revoked.
+   */
   async #reapply(
     past: PastVersion,
+    current: BlueprintRecord,
     blocks: readonly string[],
     author: Author,
     { dryRun, plan }: RollbackOptions,
@@ -224,12 +227,16 @@ export class Deployments {
     const { state, statusReports } = this.#options
     await statusReports.ask()
     const { records } = state
-    const javaContext = javaContextOf(past.name, records, statusReports.hosts())
-    const { text, unprovenRevision, endedCanary, aliases, ...deployment } = past
-    const current = records.blueprints.get(past.name)?.record
+    const hosts = statusReports.hosts()
+    const javaContext = javaContextOf(past.name, records, hosts)
+    const scaled = keepScale(past, current.desired, (slices) =>
+      capacityProblem({ name: past.name, slices }, slices, records, hosts),
+    )
+    const deployment = { ...deploymentOf(past), slices: scaled.slices }
     const notes = new Set([
       ...canaryNotes(current, past),
-      ...directoryNotes(past, records),
+      ...scaled.notes,
+      ...directoryNotes(deployment, records),
       ...blocks,
     ])
     const slices: DeployedSlice[] = []
@@ -255,6 +262,7 @@ export class Deployments {
       }
     }
     const reapplied = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
+    const { text } = past
     const submission = { action: 'rollback', deployment: reapplied, text, author, plan } as const
     const outcome = { targetRevision: past.revision, notes: [...notes] }
     if (dryRun) {
@@ -350,7 +358,9 @@ export class Deployments {
         : err({ kind: 'forbidden', detail: violation })
     })
     if (!canceled.ok) return canceled
-    const { desired } = canceled.value.after as BlueprintRecord
+    const { desired, canary } = canceled.value.before as BlueprintRecord
+    if (canary)
+      await this.#options.history.amend(name, canary.version.revision, { isStoppedCanary: true })
     await this.#audit('rollback', desired, author, 'of the canary')
     return ok(afterCanary(desired))
   }
@@ -379,8 +389,7 @@ export class Deployments {
     const after = written.value.after as BlueprintRecord
     const version = after.canary?.version ?? after.desired
     const added = missingHistoryEntry(past.value, after, submission.text)
-    const { canary } = written.value.before ?? {}
-    const endedCanary = submission.action === 'apply' ? canary?.version.revision : undefined
+    const endedCanary = written.value.before?.canary?.version.revision
     const entry = added ? { ...added, endedCanary } : entryWithAlias(past.value, version)
     if (entry !== undefined && !(await history.keep(entry))) {
       report('warn', HISTORY_WRITE_FAILED, { blueprint: name })

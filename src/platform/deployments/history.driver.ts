@@ -1,8 +1,8 @@
 import type { RequestId } from '../../base/ids.ts'
-import type { DistributedMap, MapSpace, Unavailable } from '../../base/port.ts'
+import type { DistributedMap, MapOperation, MapSpace, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
-import type { Deployment } from '../state/records.ts'
+import type { Deployment, Failure } from '../state/records.ts'
 
 /** An applied version of a blueprint, with its source text. */
 export type PastVersion = Deployment & {
@@ -16,6 +16,19 @@ export type PastVersion = Deployment & {
   readonly endedCanary?: number | undefined
   /** The revisions of its restarts that an unchanged apply has reported. */
   readonly aliases?: readonly number[] | undefined
+} & Ending
+
+/** What is learned about a version after it was applied. */
+type Ending = {
+  readonly failure?: Failure | undefined
+  /** Set if it was a canary that someone has stopped. It has not failed. */
+  readonly isStoppedCanary?: true | undefined
+}
+
+/** Returns a past version without what only its entry in the history has. */
+export function deploymentOf(past: PastVersion): Deployment {
+  const { text, unprovenRevision, endedCanary, aliases, failure, isStoppedCanary, ...rest } = past
+  return rest
 }
 
 /**
@@ -32,13 +45,21 @@ export class PlatformHistory {
   }
 
   /** Stores a version. Resolves with true only if the write is confirmed. */
-  async keep(past: PastVersion): Promise<boolean> {
+  keep(past: PastVersion): Promise<boolean> {
     const value = Buffer.from(JSON.stringify({ format: FORMAT, ...past }))
-    const operation = { kind: 'put' as const, sortKey: sortKeyOf(past.revision), value }
-    const written = await this.#space.write(partitionKeyOf(past.name), [operation], {
-      requestId: this.#newRequestId(),
-    })
-    return written.ok
+    return this.#write(past.name, { kind: 'put', sortKey: sortKeyOf(past.revision), value })
+  }
+
+  /**
+   * Adds to a stored version how it has ended. That only informs, so it is tried once. The write is
+   * conditional, since it must not bring back a removed version, whose jars are gone.
+   */
+  async amend(name: string, revision: number, ending: Ending): Promise<void> {
+    const sortKey = sortKeyOf(revision)
+    const found = await this.#space.get(partitionKeyOf(name), sortKey)
+    if (!found.ok || found.value === undefined) return
+    const value = Buffer.from(JSON.stringify({ ...decode(found.value.value), ...ending }))
+    await this.#write(name, { kind: 'put', sortKey, value, condition: found.value.version })
   }
 
   /** Returns the stored versions of a blueprint, oldest first. */
@@ -46,15 +67,18 @@ export class PlatformHistory {
     const entries = await scanAll(this.#space, partitionKeyOf(name))
     if (!entries.ok) return entries
     const versions = entries.value.flatMap(({ value }) => {
-      const { format, ...version } = JSON.parse(Buffer.from(value).toString())
-      return format === FORMAT ? [version as PastVersion] : []
+      const { format, ...version } = decode(value)
+      return format === FORMAT ? [version] : []
     })
     return ok(versions)
   }
 
   /** Deletes a version. Resolves with true only if the deletion is confirmed. */
-  async forget(name: string, revision: number): Promise<boolean> {
-    const operation = { kind: 'delete' as const, sortKey: sortKeyOf(revision) }
+  forget(name: string, revision: number): Promise<boolean> {
+    return this.#write(name, { kind: 'delete', sortKey: sortKeyOf(revision) })
+  }
+
+  async #write(name: string, operation: MapOperation): Promise<boolean> {
     const written = await this.#space.write(partitionKeyOf(name), [operation], {
       requestId: this.#newRequestId(),
     })
@@ -64,6 +88,10 @@ export class PlatformHistory {
 
 /** The format of stored versions. Versions in another format are skipped. */
 const FORMAT = 1
+
+function decode(value: Uint8Array): PastVersion & { readonly format: number } {
+  return JSON.parse(Buffer.from(value).toString())
+}
 
 function partitionKeyOf(blueprint: string): string {
   return `blueprint ${blueprint}`

@@ -5,7 +5,7 @@ import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, Deployment } from '../state/records.ts'
 import { BlueprintStore, type BlueprintStoreOptions } from './blueprint-store.driver.ts'
 import { canarySlices } from './canary.ts'
-import { placementFaults, sizeLimitViolation } from './checks.ts'
+import { capacityProblem } from './checks.ts'
 import { javaContextOf, missingJavaOf } from './java-versions.ts'
 import { withRestart, withScale } from './operations.ts'
 
@@ -63,13 +63,7 @@ export class Operations {
     const { state, statusReports } = this.#options
     const { desired, scaled } = record
     const running = [...scaledSlices(desired.slices, scaled), ...canarySlices(record)]
-    const [placementFault] = placementFaults(
-      desired.name,
-      running,
-      state.records,
-      statusReports.hosts(),
-    )
-    return placementFault?.detail ?? sizeLimitViolation(desired, running)
+    return capacityProblem(desired, running, state.records, statusReports.hosts())
   }
 
   async #commit(

@@ -65,7 +65,7 @@ export function withScale(
   const canary = scaledCanary(record, sliceName, instances)
   if (!canary.ok) return canary
   const slices = record.desired.slices.map((slice) =>
-    slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,
+    slice.name === sliceName ? withInstances(slice, instances) : slice,
   )
   const desired = { ...record.desired, slices }
   if (record.state === 'failed') {
@@ -80,6 +80,11 @@ export function withScale(
     failure: undefined,
     undoneRevision: undoneRevisionOf(record),
   })
+}
+
+/** Returns the slice with another instance count. It remembers the count of its file. */
+export function withInstances(slice: DeployedSlice, instances: number): DeployedSlice {
+  return { ...slice, instances, applied: appliedOf(slice) }
 }
 
 /** Pauses and resumes a slice's canary with the slice, since it would otherwise get all requests. */

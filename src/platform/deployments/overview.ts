@@ -174,13 +174,16 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const record = view.blueprints.get(name)?.record
     if (record === undefined) return { ...DELETING_STATUS, name, instances: ownInstances }
     const { desired, state, failure, canary, scaled } = record
+    const assigned = view.assignments.get(name)?.record.instances ?? []
     const slices = summariesOf(
       scaledSlices(desired.slices, scaled),
       ownInstances.filter(({ isCanary }) => !isCanary),
+      assigned,
     )
     const canarySummaries = summariesOf(
       canarySlices(record),
       ownInstances.filter(({ isCanary }) => isCanary),
+      assigned,
     )
     const latest = canary?.version ?? desired
     const isFullyHealthy = slices.every(
@@ -265,16 +268,20 @@ function countScalingUp(
 function summariesOf(
   slices: readonly DeployedSlice[],
   instances: readonly Instance[],
+  assigned: Assignment['instances'],
 ): readonly SliceSummary[] {
   return slices.map((slice) => {
     const { name, artifact, instances: wanted, autoscaling } = slice
     const ownInstances = instances.filter((it) => it.slice === name)
-    const healthy = ownInstances.filter(({ state }) => state === 'healthy').length
+    const serving = ownInstances.filter(({ state }) => state === 'healthy')
+    const upToDate = new Set(assigned.filter((it) => it.build === slice.build).map(({ id }) => id))
+    const outdated = serving.filter(({ id }) => !upToDate.has(id)).length || undefined
+    const counts = { wanted, healthy: serving.length, outdated }
     const requests = ownInstances.reduce((sum, it) => sum + (it.requests ?? 0), 0)
     const failures = ownInstances.reduce((sum, it) => sum + (it.failures ?? 0), 0)
     const range = autoscaling && { min: autoscaling.min, max: autoscaling.max }
     const java = javaOf(slice)
-    return { name, artifact, java, wanted, healthy, requests, failures, autoscaling: range }
+    return { name, artifact, java, ...counts, requests, failures, autoscaling: range }
   })
 }
 

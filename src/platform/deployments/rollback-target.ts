@@ -38,7 +38,7 @@ export function rollbackTarget(
     const available = history.map((version) => version.revision).join(', ')
     const detail =
       revision === undefined
-        ? `${name} has no earlier version`
+        ? `${name} has no earlier version that was healthy and differs from the current one`
         : `${name} has no revision ${revision}; available: ${available}`
     return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
   }

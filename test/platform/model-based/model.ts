@@ -57,10 +57,21 @@ export class Model {
     return {
       ...base,
       ...others,
-      front: { ...base.front, ...front },
-      back: { ...base.back, ...back },
+      front: { ...base.front, ...front, unscaled: undefined },
+      back: { ...base.back, ...back, unscaled: undefined },
       password: this.password,
     }
+  }
+
+  /** Returns a release as a rollback restores it, with the scaled counts that its slices allow. */
+  restored(release) {
+    const sliceOf = (role) => {
+      const { instances, unscaled = instances } = this.stable[role]
+      const past = release[role]
+      const isKept = instances !== unscaled && !(past.kind?.includes('singleton') && instances > 1)
+      return scaledTo(past, isKept ? instances : (past.unscaled ?? past.instances))
+    }
+    return { ...release, front: sliceOf('front'), back: sliceOf('back'), password: this.password }
   }
 
   /** Returns the successful revisions among the ten that are kept. */
@@ -92,6 +103,11 @@ export class Model {
     const changed = canary.hasMessaging === stable.hasMessaging ? ['front'] : ['front', 'back']
     return [...all, ...changed.flatMap((role) => instancesOf(canary, role, canary.percent))].sort()
   }
+}
+
+/** `unscaled` is the count in the blueprint's file. */
+export function scaledTo(slice, instances) {
+  return { ...slice, instances, unscaled: slice.unscaled ?? slice.instances }
 }
 
 export function describeInstance(slice, version, password, hasData) {

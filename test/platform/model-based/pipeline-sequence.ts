@@ -143,8 +143,9 @@ export class PipelineSequence {
     if (author === 'ci' && target.release.metrics !== release.metrics) {
       return expectRefusal(rollback, 'forbidden')
     }
-    await rollback
+    const { slices } = await rollback
     this.#succeed(target)
+    this.#isDisturbed = slices[0].instances > 1
   }
 
   get #current() {

@@ -1,6 +1,6 @@
 /** Takes steps on a platform and on the model, and compares the two after each step. */
 import { expect } from 'vitest'
-import { describeInstance, Model, steadyPaths, succeeds } from './model.ts'
+import { describeInstance, Model, scaledTo, steadyPaths, succeeds } from './model.ts'
 import { cacheOptionsOf } from './probe.ts'
 
 export class Sequence {
@@ -75,7 +75,7 @@ export class Sequence {
 
   rollBack(revision) {
     const past = this.model.history.find((it) => it.revision === revision).release
-    const release = { ...past, password: this.model.password }
+    const release = this.model.restored(past)
     return this.#rollOut(release, async () => {
       const rolledBack = await this.#platform.rollBack(revision)
       const namesSecret = rolledBack.notes.some((note) => note.includes('"db" has changed'))
@@ -107,7 +107,7 @@ export class Sequence {
 
   async scale(role, instances) {
     const { stable } = this.model
-    const scaled = { ...stable, [role]: { ...stable[role], instances } }
+    const scaled = { ...stable, [role]: scaledTo(stable[role], instances) }
     const paths = steadyPaths([stable, scaled])
     await this.#serving(() => this.#platform.scale(stable[role].name, instances), paths)
     this.model.stable = scaled

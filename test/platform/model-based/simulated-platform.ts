@@ -124,7 +124,7 @@ export class SimulatedPlatform {
   }
 
   history() {
-    return this.#finish(new PlatformHistory(this.#stores.map, newRequestId).versions('shop'))
+    return this.#finish(this.#parts.history.versions('shop'))
   }
 
   runTask(args) {
@@ -237,7 +237,8 @@ export class SimulatedPlatform {
 
   get #parts() {
     const { control, state, statusReports } = this.#node
-    return { control, state, statusReports, newRequestId }
+    const history = new PlatformHistory(this.#stores.map, newRequestId)
+    return { control, state, statusReports, history, newRequestId }
   }
 
   /** Holds the clock from the first read of a jar until the plan is made, for repeatable runs. */
@@ -258,7 +259,6 @@ export class SimulatedPlatform {
         open: artifacts.open,
         advisoryWarnings: () => artifacts.advisoryWarnings().finally(planned.resolve),
       },
-      history: new PlatformHistory(map, newRequestId),
       services: {
         ensure: async (all) => ok(new Map(all.map((it) => [it.service, DESCRIPTORS[it.service]]))),
       },

@@ -36,6 +36,7 @@ export function simulatedStores(directory) {
       }
       return ok({})
     },
+    get: async (_partition, sortKey) => ok(entries.get(sortKey)),
     scan: async () => ok({ entries: [...entries.values()] }),
   }
   return {

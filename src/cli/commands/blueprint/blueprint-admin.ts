@@ -13,7 +13,7 @@ import {
   type SliceChange,
   scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
-import { shownState } from '../../../api-types/blueprints-text.ts'
+import { showHealthy, shownState } from '../../../api-types/blueprints-text.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
@@ -22,7 +22,7 @@ import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { formatStatus, routeAdviceText } from './blueprint-format.ts'
+import { describeFailure, formatStatus, routeAdviceText } from './blueprint-format.ts'
 import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
 
 /**
@@ -129,11 +129,9 @@ export async function list({ server }: Session): CommandOutcome {
   const hasEnvironments = blueprints.some(({ environment }) => environment !== undefined)
   const rows = blueprints.map(
     ({ name, environment = 'default', revision, slices, canary, ...summary }) => {
-      const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
-      const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
       const canaryNote = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
       const state = shownState(summary) + canaryNote
-      const row = [name, String(revision), state, `${healthy} of ${wanted}`]
+      const row = [name, String(revision), state, showHealthy(...slices)]
       return hasEnvironments ? [...row, environment] : row
     },
   )
@@ -159,7 +157,12 @@ export async function history(name: string, { server }: Session): CommandOutcome
     if (isEndedCanary) label += ' (ended canary)'
     return [label, formatUtcMinute(appliedMs), by, slicesText(slices)]
   })
-  const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
+  const reasons = response.value.versions.flatMap(({ failure }) =>
+    failure ? describeFailure(failure) : [],
+  )
+  const text = [plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows), ...reasons].join(
+    '\n',
+  )
   return ok({ data: response.value, text })
 }
 

@@ -1,5 +1,5 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
-import { shownState } from '../../../api-types/blueprints-text.ts'
+import { showHealthy, shownState } from '../../../api-types/blueprints-text.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
@@ -24,13 +24,7 @@ export function formatStatus(status: BlueprintStatus): string {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
     lines.push(`${share}: ${formatHealthyCounts(canary.slices)}`)
   }
-  if (failure !== undefined) {
-    const { revision: failedRevision, slice, reason, log } = failure
-    lines.push(
-      plain(`revision ${failedRevision} failed: ${slice}: ${reason}`),
-      ...log.map(quoteLogLine),
-    )
-  }
+  if (failure !== undefined) lines.push(describeFailure(failure), ...failure.log.map(quoteLogLine))
   if (instances.length > 0) lines.push('', instanceTable(status))
   lines.push(...soleNodeText(status), ...crashText(status))
   for (const { id, ports = {} } of instances) {
@@ -50,6 +44,10 @@ export function formatStatus(status: BlueprintStatus): string {
     )
   }
   return lines.join('\n')
+}
+
+export function describeFailure(failure: NonNullable<BlueprintStatus['failure']>): string {
+  return plain(`revision ${failure.revision} failed: ${failure.slice}: ${failure.reason}`)
 }
 
 function instanceTable({ instances, revision, canary }: BlueprintStatus): string {
@@ -153,9 +151,10 @@ function redundantRoutesText(routes: readonly string[] = []): readonly string[] 
 }
 
 function formatHealthyCounts(slices: BlueprintStatus['slices']): string {
-  const counts = slices.map(({ name, healthy, wanted, autoscaling }) => {
+  const counts = slices.map((slice) => {
+    const { name, autoscaling } = slice
     const range = autoscaling ? ` (scales from ${autoscaling.min} to ${autoscaling.max})` : ''
-    return `${name} ${healthy} of ${wanted}${range}`
+    return `${name} ${showHealthy(slice)}${range}`
   })
   return counts.join(', ') || 'it has no slices'
 }

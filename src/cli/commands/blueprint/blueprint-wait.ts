@@ -142,7 +142,8 @@ function replacedFailure(status: BlueprintStatus, revision: number): Failure {
   }
 }
 
-function rolloutFailure({ name, failure, historyRevision, state }: BlueprintStatus): Failure {
+function rolloutFailure(status: BlueprintStatus): Failure {
+  const { name, failure, historyRevision, state, isPaused } = status
   const {
     instance,
     slice = '',
@@ -151,7 +152,8 @@ function rolloutFailure({ name, failure, historyRevision, state }: BlueprintStat
     revision: failedRevision = 0,
   } = failure ?? {}
   const cause = plain(`${instance ?? slice}: ${reason}`)
-  const previousState = state === 'healthy' ? 'keeps running' : 'is not healthy after the rollback'
+  const healthyState = isPaused ? 'stays paused' : 'keeps running'
+  const previousState = state === 'healthy' ? healthyState : 'is not healthy after the rollback'
   const previous = historyRevision === undefined ? '' : ` (revision ${historyRevision})`
   const next =
     state === 'failed'

@@ -15,7 +15,7 @@ import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
 import { Contents } from './contents.tsx'
 import { useFindings } from './findings.tsx'
-import { findCurrentVersion, History, loadHistory } from './history.tsx'
+import { findCurrentVersion, History, loadHistory, useHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'
 import { Overview } from './overview.tsx'
@@ -37,19 +37,21 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
   const loadText = async (signal: AbortSignal) => {
     // A token with the release role may not read the history.
     if (status === undefined || !isAdministrator) return ''
-    const versions = await loadHistory(name, signal)
+    const { versions } = await loadHistory(name, signal)
     const canary = versions.find(({ revision }) => revision === status.canary?.revision)
     return (canary ?? findCurrentVersion(versions, status))?.text ?? ''
   }
   const revision = status?.historyRevision ?? status?.revision ?? 0
-  const isUndone = status?.failure !== undefined && status.failure.revision !== status.revision
+  const history = useHistory(mayRelease ? status : undefined)
   const actions = status && (
     <>
       {isAdministrator && <DeleteButton name={name} />}
-      {isAdministrator && status.canary === undefined && (
-        <RestartButton name={name} onChange={loading.reload} />
-      )}
-      {revision > 1 && status.canary === undefined && !isUndone && (
+      {isAdministrator &&
+        status.canary === undefined &&
+        status.slices.some((it) => it.wanted > 0) && (
+          <RestartButton name={name} onChange={loading.reload} />
+        )}
+      {history.value?.rollbackRevision !== undefined && (
         <RollBackButton name={name} onChange={loading.reload} />
       )}
       <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />

@@ -1,6 +1,6 @@
 import { Link, Redirect } from 'wouter-preact'
 import type { listBlueprints } from '../../../api-types/blueprints.ts'
-import { shownState } from '../../../api-types/blueprints-text.ts'
+import { showHealthy, shownState } from '../../../api-types/blueprints-text.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -13,7 +13,6 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { ApplyButton } from './apply-button.tsx'
 import { CertificatesCard } from './certificates-card.tsx'
-import { showHealthy } from './health.ts'
 import { RoutesCard } from './routes-card.tsx'
 import { SecretsCard } from './secrets-card.tsx'
 
@@ -69,10 +68,7 @@ const NO_APPLICATIONS = (
   </Empty>
 )
 
-function sumOverSlices(
-  { slices }: Summary,
-  field: 'healthy' | 'wanted' | 'requests' | 'failures',
-): number {
+function sumOverSlices({ slices }: Summary, field: 'requests' | 'failures'): number {
   return slices.reduce((total, slice) => total + slice[field], 0)
 }
 
@@ -105,11 +101,7 @@ const COLUMNS: readonly Column<Summary>[] = [
   {
     title: 'Healthy',
     kind: 'number',
-    cell: (summary) =>
-      showHealthy({
-        healthy: sumOverSlices(summary, 'healthy'),
-        wanted: sumOverSlices(summary, 'wanted'),
-      }),
+    cell: ({ slices }) => showHealthy(...slices),
   },
   {
     title: 'Requests',

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { BlueprintStatus, getBlueprintHistory } from '../../../api-types/blueprints.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
-import { useLoad } from '../../api/use-load.ts'
+import { type LoadOptions, useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
 import { Dialog } from '../../components/dialog.tsx'
@@ -9,17 +9,27 @@ import { Badge, Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
-import { RollBackButton } from './rollout-buttons.tsx'
+import { REGULARLY } from '../refresh.ts'
+import { FailureNotice } from './failure-notice.tsx'
+import { RollBackButton, showSlice } from './rollout-buttons.tsx'
 
-type Version = ApiResponse<typeof getBlueprintHistory>['versions'][number]
+type Revisions = ApiResponse<typeof getBlueprintHistory>
+type Version = Revisions['versions'][number]
 
-/** Loads the retained revisions, newest first. */
-export async function loadHistory(name: string, signal: AbortSignal): Promise<Version[]> {
-  const { versions } = await call<typeof getBlueprintHistory>('GET', '/blueprints/{name}/history', {
+export function loadHistory(name: string, signal: AbortSignal): Promise<Revisions> {
+  return call<typeof getBlueprintHistory>('GET', '/blueprints/{name}/history', {
     params: { name },
     signal,
   })
-  return versions.toSorted((a, b) => b.revision - a.revision)
+}
+
+/** Loads the history of `status`, if there is one, and again whenever it may have changed. */
+export function useHistory(status: BlueprintStatus | undefined, options?: LoadOptions) {
+  return useLoad(
+    async (signal) => status && loadHistory(status.name, signal),
+    [status?.name, status?.revision, status?.canary?.revision, status?.state],
+    { keepsPrevious: true, ...options },
+  )
 }
 
 /**
@@ -28,19 +38,15 @@ export async function loadHistory(name: string, signal: AbortSignal): Promise<Ve
  */
 export function findCurrentVersion(versions: readonly Version[], status: BlueprintStatus) {
   const exact = versions.find(({ revision }) => revision === status.revision)
-  return exact ?? versions.find(({ appliedMs }) => appliedMs === status.appliedMs)
+  return exact ?? versions.findLast(({ appliedMs }) => appliedMs === status.appliedMs)
 }
 
 type HistoryProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
 
 export function History({ status, onChange }: HistoryProps) {
-  const { name, canary, state } = status
-  const history = useLoad(
-    (signal) => loadHistory(name, signal),
-    [name, status.revision, canary?.revision, state],
-    { keepsPrevious: true },
-  )
-  const currentRevision = findCurrentVersion(history.value ?? [], status)?.revision
+  const { name, canary } = status
+  const history = useHistory(status, REGULARLY)
+  const currentRevision = findCurrentVersion(history.value?.versions ?? [], status)?.revision
   const [openVersion, setOpenVersion] = useState<Version>()
   const canRollBackTo = ({ revision, hasFailed, isEndedCanary }: Version) =>
     revision < status.revision && revision !== currentRevision && !hasFailed && !isEndedCanary
@@ -59,12 +65,14 @@ export function History({ status, onChange }: HistoryProps) {
     },
     {
       title: 'Slices',
-      cell: ({ slices }) =>
-        slices.map((slice) => (
-          <div key={slice.name} class="breakable">
-            {slice.instances} × {slice.artifact}
-          </div>
-        )),
+      cell: ({ slices, failure }) => (
+        <div class="breakable">
+          {slices.map((slice) => (
+            <div key={slice.name}>{showSlice(slice)}</div>
+          ))}
+          {failure && <div class="faint small">{failure.reason}</div>}
+        </div>
+      ),
     },
     { title: 'Applied', isOptional: true, cell: ({ appliedMs }) => <Time ms={appliedMs} /> },
     { title: 'By', isOptional: true, cell: ({ by }) => by },
@@ -91,11 +99,11 @@ export function History({ status, onChange }: HistoryProps) {
     <>
       <Card>
         <Loaded from={history}>
-          {(versions) => (
+          {(loaded) => (
             <Table
               label="Revisions"
               columns={columns}
-              rows={versions}
+              rows={loaded?.versions.toReversed() ?? []}
               keyOf={(version) => `${version.revision}`}
             />
           )}
@@ -107,7 +115,10 @@ export function History({ status, onChange }: HistoryProps) {
           isWide
           onClose={() => setOpenVersion(undefined)}
         >
-          <CodeBlock text={openVersion.text} label="the blueprint" />
+          <div class="stack">
+            {openVersion.failure && <FailureNotice failure={openVersion.failure} />}
+            <CodeBlock text={openVersion.text} label="the blueprint" />
+          </div>
         </Dialog>
       )}
     </>

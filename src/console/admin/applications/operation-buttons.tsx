@@ -71,7 +71,7 @@ export function ScaleButton({
         max={100}
         required
         defaultValue={`${slice.wanted}`}
-        hint="Enter 0 to pause the slice. The next application update resets the count to the value in the blueprint."
+        hint="Enter 0 to pause the slice. The next update resets the count to the value in the blueprint, but a rollback keeps it."
       />
     </DialogButton>
   )

@@ -1,7 +1,7 @@
 import { Link } from 'wouter-preact'
 import type { BlueprintStatus, Instance, SliceSummary } from '../../../api-types/blueprints.ts'
+import { showHealthy, shownState } from '../../../api-types/blueprints-text.ts'
 import { useSession } from '../../api/session.ts'
-import { CodeBlock } from '../../components/code.tsx'
 import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge, Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
@@ -11,7 +11,7 @@ import { Time } from '../../components/time.tsx'
 import { showBytes, showDuration, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { StateBadge } from '../components/state-badge.tsx'
-import { showHealthy } from './health.ts'
+import { FailureNotice } from './failure-notice.tsx'
 import { RestartButton, ScaleButton } from './operation-buttons.tsx'
 import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
@@ -126,6 +126,12 @@ function SliceTable({ status: { name, slices, canary }, onChange }: OverviewProp
   return <Table label="Slices" columns={columns} rows={slices} keyOf={(row) => row.name} />
 }
 
+const RESTORED_STATES: Partial<Record<ReturnType<typeof shownState>, string>> = {
+  healthy: 'is running instead',
+  changing: 'is being restored',
+  paused: 'stays paused',
+}
+
 function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
   const { failure, waitingFor, failedServices = [] } = status
   // `waitingFor` includes the failed services.
@@ -133,20 +139,13 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
   return (
     <>
       {failure && (
-        <Notice tone="bad">
-          <div class="stack tight">
+        <FailureNotice failure={failure}>
+          {failure.revision !== status.revision && (
             <p>
-              <strong>
-                Revision {failure.revision} failed in {failure.instance ?? failure.slice}:
-              </strong>{' '}
-              {failure.reason}
+              The previous version {RESTORED_STATES[shownState(status)] ?? 'is not healthy either'}.
             </p>
-            {failure.revision !== status.revision && (
-              <p>The previous version is running instead.</p>
-            )}
-            {failure.log.length > 0 && <CodeBlock text={failure.log.join('\n')} label="the log" />}
-          </div>
-        </Notice>
+          )}
+        </FailureNotice>
       )}
       {status.unplaced && <Notice tone="bad">{status.unplaced}</Notice>}
       {status.slices.map(
@@ -187,9 +186,9 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
   },
   {
     title: 'Healthy',
-    cell: ({ healthy, wanted, autoscaling }) => (
+    cell: ({ autoscaling, ...counts }) => (
       <div class="row">
-        <span class="nowrap">{showHealthy({ healthy, wanted })}</span>
+        <span>{showHealthy(counts)}</span>
         {autoscaling && (
           <Badge tone="info">
             scales {autoscaling.min} to {autoscaling.max}

@@ -4,6 +4,7 @@ import type {
   deleteBlueprint,
   getBlueprint,
   promoteCanary,
+  Revision,
   rollBackBlueprint,
 } from '../../../api-types/blueprints.ts'
 import type { Sent } from '../../../api-types/endpoint.ts'
@@ -55,7 +56,7 @@ export function RollBackButton({ name, revision, text = 'Roll back', onChange }:
       {({ targetRevision, slices, stopsCanary, notes }) => (
         <>
           <p class="breakable">
-            Revision {targetRevision} ({artifactsOf(slices)}){' '}
+            Revision {targetRevision} ({slices.map(showSlice).join(', ')}){' '}
             {stopsCanary
               ? 'gets all requests again, and the canary instances stop.'
               : 'is applied as a new revision, and replaces the instances gradually.'}
@@ -66,6 +67,10 @@ export function RollBackButton({ name, revision, text = 'Roll back', onChange }:
       )}
     </PlanButton>
   )
+}
+
+export function showSlice({ instances, artifact }: Revision['slices'][number]): string {
+  return `${instances} × ${artifact}`
 }
 
 function artifactsOf(slices: readonly { readonly artifact: string }[]): string {

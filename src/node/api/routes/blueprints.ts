@@ -15,7 +15,9 @@ import {
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
   type Author,
+  outcomeOf,
   type PlatformRefusal,
+  rollbackRevisionOf,
   takeoverWarnings,
   withSoleNodes,
 } from '../../../platform/index.ts'
@@ -105,15 +107,14 @@ function readRoutes(platform: Platform): Route[] {
       if (!history.ok)
         return err(platformRefusal({ kind: 'unavailable', detail: history.error.reason }))
       if (history.value.length === 0) return err(unknownBlueprint(platform, name, principal))
-      const skipped = new Set(platform.state.records.blueprints.get(name)?.record.failed)
-      const ended = new Set(history.value.map(({ endedCanary }) => endedCanary))
+      const { blueprints, tasks } = platform.state.records
+      const record = blueprints.get(name)?.record
       const versions = history.value.map((version) => ({
         ...summaryOf(version),
-        hasFailed: skipped.has(version.revision) && !ended.has(version.revision),
-        isEndedCanary: skipped.has(version.revision) && ended.has(version.revision),
+        ...outcomeOf(version, history.value, record),
         text: version.text,
       }))
-      return ok({ versions })
+      return ok({ versions, rollbackRevision: rollbackRevisionOf(history.value, record, tasks) })
     }),
 
     route(listInstances, () => ok({ instances: platform.instances() })),
