@@ -5,7 +5,7 @@
 // an old Node prints a sentence instead of a syntax error.
 
 // An `import` would also load the module's streams and promises. Old Nodes do not get to use these.
-const { existsSync, mkdirSync, readdirSync, readFileSync, statSync } =
+const { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } =
   process.getBuiltinModule?.('node:fs') ?? {}
 
 /**
@@ -37,6 +37,12 @@ const ANCESTRY_CHECK_MS = 250
 
 /** Base of the exit code for a signal. As in shells, the signal's number is added to it. */
 const SIGNAL_EXIT_CODE_BASE = 128
+
+/**
+ * Time for which compiled code is kept. Each version and each data directory adds a few megabytes,
+ * and compiling them again takes a fraction of a second.
+ */
+const CODE_AGE_MS_MAX = 14 * 24 * 3_600_000
 
 await main()
 
@@ -93,9 +99,9 @@ async function findEntryPoint() {
 function chooseBundle(full) {
   const client = new URL('../client/main.js', full)
   const needsFull = process.argv.slice(2).some((word) => FULL_PROGRAM_WORDS.test(word))
-  if (!existsSync(client) || (needsFull && existsSync(full))) return full
-  useCompileCache()
-  return client
+  const isFull = !existsSync(client) || (needsFull && existsSync(full))
+  useCompileCache({ prunes: isFull })
+  return isFull ? full : client
 }
 
 /** Reports whether a source file is newer than the bundle, which may list the files that count. */
@@ -114,7 +120,7 @@ function isOutdated(bundle, root) {
  * Keeps V8's compiled code for the next command. Whoever can change it can run code as this user, so
  * it is kept only in a folder of this user: not in /tmp, and not in a home that sudo has passed on.
  */
-function useCompileCache() {
+function useCompileCache({ prunes }) {
   const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
   const caches = XDG_CACHE_HOME || LOCALAPPDATA
   try {
@@ -124,9 +130,18 @@ function useCompileCache() {
     if (!isPrivate) return
     const directory = `${caches || `${HOME}/.cache`}/aether/code`
     mkdirSync(directory, { recursive: true, mode: 0o700 })
+    if (prunes) removeOldCode(directory)
     process.getBuiltinModule('node:module').enableCompileCache(directory)
   } catch {
     // Without a cache, a command only starts more slowly.
+  }
+}
+
+function removeOldCode(directory) {
+  for (const name of readdirSync(directory, { recursive: true })) {
+    const path = `${directory}/${name}`
+    const entry = statSync(path)
+    if (entry.isFile() && Date.now() - entry.mtimeMs > CODE_AGE_MS_MAX) rmSync(path)
   }
 }
 

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { flushCompileCache } from 'node:module'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AdminTokenFiles } from '../base/admin-token-files.ts'
@@ -321,6 +322,8 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   const greeted = node.ready.then(
     ({ freshToken }) => {
       isReady = true
+      // Node would hold the compiled code in memory until the process exits.
+      setImmediate(flushCompileCache)
       return greet(node, freshToken, options, logger)
     },
     // A failed startup is reported through `node.failed`.

@@ -1,8 +1,18 @@
 /** The client that a node serves under a sub-path, installed with the command that it prints. */
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:https'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { VERSION } from '../../src/base/program-version.disk.ts'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
@@ -135,6 +145,17 @@ test('keeps compiled code only where nobody else can change it', async () => {
   await user.ok(`HOME=${own} aether version && XDG_CACHE_HOME=${shared} aether version`)
   expect(globSync('.cache/aether/code/*/*', { cwd: own })).not.toEqual([])
   expect(existsSync(join(shared, 'aether'))).toBe(false)
+})
+
+test('the full program removes old compiled code', async () => {
+  const caches = temporaryDirectory()
+  const [old, recent] = ['old', 'recent'].map((name) => join(caches, 'aether/code/v1', name))
+  mkdirSync(dirname(old), { recursive: true })
+  for (const file of [old, recent]) writeFileSync(file, '')
+  utimesSync(old, 0, 0)
+  const env = { ...process.env, XDG_CACHE_HOME: caches }
+  await promisify(execFile)(process.execPath, [LAUNCHER, 'start', '--help'], { env })
+  expect([old, recent].map(existsSync)).toEqual([false, true])
 })
 
 test('prints the command that updates it when it is too old for the server', async () => {
