@@ -6,6 +6,7 @@ import { failure } from '../../../support/twin/disk.ts'
 import type { Random } from '../random.ts'
 import { MILLISECOND } from '../world.ts'
 import type { VirtualProcess } from './process.ts'
+import { piecesOf, SEND_BUFFER_BYTES, type SlowLink } from './slow-link.ts'
 
 export class VirtualNetwork {
   /** Addresses from and to which nothing gets through. What was sent waits, as TCP repeats it. */
@@ -15,6 +16,7 @@ export class VirtualNetwork {
   /** Of 1: how many packets arrive with a flipped bit. */
   corruption = 0
   deliveredBytes = 0
+  slowLink: SlowLink | undefined
   readonly #random: Random
   readonly #servers = new Map<string, VirtualServer>()
   readonly #sockets = new Set<VirtualSocket>()
@@ -147,7 +149,7 @@ class VirtualSocket extends EventEmitter {
   readonly process: VirtualProcess
   readonly remoteAddress: string
   readonly remotePort: number
-  readonly writableNeedDrain = false
+  writableNeedDrain = false
   connecting = false
   hasTls = false
   isDestroyed = false
@@ -207,19 +209,31 @@ class VirtualSocket extends EventEmitter {
   }
 
   #send(packet: Buffer | 'end'): void {
-    this.#packets.push(packet)
+    if (packet === 'end' || !this.#slowLink) this.#packets.push(packet)
+    else this.#packets.push(...piecesOf(packet))
+    if (this.#slowLink && this.#waitingBytes > SEND_BUFFER_BYTES) this.writableNeedDrain = true
     this.#sendNext()
   }
 
-  /** All that waits travels together. */
+  get #slowLink(): SlowLink | undefined {
+    const link = this.#network.slowLink
+    const ends = [this.process.host.address, this.remoteAddress]
+    return link && ends.includes(link.address) ? link : undefined
+  }
+
+  get #waitingBytes(): number {
+    return this.#packets.reduce((sum, { length }) => sum + length, 0)
+  }
+
+  /** All that waits travels together, except over a slow link. */
   #sendNext(pauseUs = 0): void {
     const peer = this.#peer
     const count = this.#packets.length
     if (peer === undefined || this.#isSending || count === 0) return
     this.#isSending = true
-    const sizeBytes = this.#packets.reduce((sum, { length }) => sum + length, 0)
-    const delayUs = pauseUs + this.#network.latencyUs(sizeBytes)
-    peer.process.after(delayUs, () => this.#deliver(peer, count))
+    const slowUs = this.#slowLink?.carry(this.remoteAddress, this.#packets[0]!.length)
+    const delayUs = pauseUs + (slowUs ?? this.#network.latencyUs(this.#waitingBytes))
+    peer.process.after(delayUs, () => this.#deliver(peer, slowUs === undefined ? count : 1))
   }
 
   #deliver(peer: VirtualSocket, count: number): void {
@@ -235,6 +249,10 @@ class VirtualSocket extends EventEmitter {
       else peer.emit('data', packet)
     }
     this.#isSending = false
+    if (this.writableNeedDrain && this.#waitingBytes <= SEND_BUFFER_BYTES) {
+      this.writableNeedDrain = false
+      this.process.soon(() => this.emit('drain'))
+    }
     if (!peer.isDestroyed) this.#sendNext(isReached ? 0 : REPEAT_US)
   }
 }
