@@ -27,8 +27,8 @@ export const MATH: Readonly<Record<string, Value>> = {
   fmod: (run, args) => numberArg(run, args, 0) % numberArg(run, args, 1),
   frexp: (run, args) => new MultiValue(frexp(numberArg(run, args, 0))),
   ldexp: (run, args) => numberArg(run, args, 0) * 2 ** integerArg(run, args, 1),
-  max: (run, args) => reduceArgs(run, args, (a, b) => (b > a ? b : a)),
-  min: (run, args) => reduceArgs(run, args, (a, b) => (b < a ? b : a)),
+  max: (run, args) => bestArg(run, args, (number, best) => number > best),
+  min: (run, args) => bestArg(run, args, (number, best) => number < best),
   mod: (run, args) => numberArg(run, args, 0) % numberArg(run, args, 1),
   modf: (run, args) => {
     const number = numberArg(run, args, 0)
@@ -57,14 +57,18 @@ function unary(compute: (number: number) => number): Native {
   return (run, args) => compute(numberArg(run, args, 0))
 }
 
-function reduceArgs(
+/** Returns the best argument. Unlike `Math.max`, Lua ignores a NaN unless it comes first. */
+function bestArg(
   run: Run,
   args: readonly Value[],
-  choose: (a: number, b: number) => number,
+  beats: (number: number, best: number) => boolean,
 ): number {
-  let result = numberArg(run, args, 0)
-  for (let at = 1; at < args.length; at++) result = choose(result, numberArg(run, args, at))
-  return result
+  let best = numberArg(run, args, 0)
+  for (let at = 1; at < args.length; at++) {
+    const number = numberArg(run, args, at)
+    if (beats(number, best)) best = number
+  }
+  return best
 }
 
 /** Splits a number into a mantissa, whose magnitude is in [0.5, 1), and a power-of-two exponent. */

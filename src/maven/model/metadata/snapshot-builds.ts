@@ -216,7 +216,7 @@ export function nextSnapshotBuild(files: readonly FileFact[], nowMs: number): Sn
   const builds = buildsOf(files)
   return {
     timestamp: builds.reduce(
-      (newest, { timestamp }) => (timestamp > newest ? timestamp : newest),
+      (newest, { timestamp }) => (compareText(timestamp, newest) > 0 ? timestamp : newest),
       buildTime(nowMs),
     ),
     buildNumber: 1 + builds.reduce((last, { buildNumber }) => Math.max(last, buildNumber), 0),
@@ -258,7 +258,9 @@ export function buildsOf(facts: readonly FileFact[]): readonly Build[] {
       if (snapshot?.kind !== 'timestamped') return []
       const arrivalTimestamp = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
       const sortTimestamp =
-        snapshot.timestamp < arrivalTimestamp ? snapshot.timestamp : arrivalTimestamp
+        compareText(snapshot.timestamp, arrivalTimestamp) < 0
+          ? snapshot.timestamp
+          : arrivalTimestamp
       const isServerAssigned = files.some(isAssigned)
       return [{ ...snapshot, version, files, isServerAssigned, sortTimestamp }]
     })
