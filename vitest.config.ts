@@ -6,7 +6,6 @@ import { InterleavingSequencer } from './scripts/testing/order.ts'
 import { ProgressReporter } from './scripts/testing/progress.ts'
 import {
   ALL_TESTS,
-  CLIENTS,
   CLUSTER,
   CONTAINERS,
   HEAVY_TIER,
@@ -37,16 +36,15 @@ process.env['TMPDIR'] = realpathSync(tmpdir())
 /** Workers and nodes share what one of them has compiled. */
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
 
-/** Runs alone: it runs `npm test`, which occupies every core. */
-const LONG_SERIAL = ['test/system/first-commands/fresh-clone.long.test.ts']
-
-/** Each runs alone: its nodes restart under load, within the time of a client's retries or a build. */
-const CLUSTER_SERIAL = ['deploys', 'keys', 'rolling-restart'].map(
-  (name) => `${CLUSTER}/${name}.test.ts`,
-)
-
-/** Each runs alone: its nodes keep their instances only if they restart within `TAKEOVER_MS`. */
-const PLATFORM_SERIAL = [`${PLATFORM}/upgrade.test.ts`, `${PLATFORM}/visitors.test.ts`]
+/** The heavy files that run alone. */
+const ALONE = [
+  // It runs `npm test`, which occupies every core.
+  'test/system/first-commands/fresh-clone.long.test.ts',
+  // Their nodes restart under load, within the time of a client's retries or a build.
+  `${CLUSTER}/{deploys,keys,rolling-restart}.test.ts`,
+  // Their nodes keep their instances only if they restart within `TAKEOVER_MS`.
+  `${PLATFORM}/{upgrade,visitors}.test.ts`,
+]
 
 const MINUTE = 60_000
 
@@ -107,32 +105,20 @@ export default defineConfig({
         exclude: [LONG],
         ...SHARED_PROCESS,
       }),
-      project({ name: 'long', include: [LONG], exclude: LONG_SERIAL, testTimeout: 5 * MINUTE }),
-      project({ ...SERIAL, name: 'long-serial', include: LONG_SERIAL }),
-      project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
       project({
-        name: 'cluster',
-        include: [testsIn(CLUSTER)],
-        exclude: CLUSTER_SERIAL,
-        testTimeout: 5 * MINUTE,
-      }),
-      project({ ...SERIAL, name: 'cluster-serial', include: CLUSTER_SERIAL }),
-      project({
-        name: 'platform',
-        include: [testsIn(PLATFORM)],
-        exclude: PLATFORM_SERIAL,
+        name: 'heavy',
+        include: HEAVY_TIER,
+        exclude: [...ALONE, testsIn(CONTAINERS)],
         testTimeout: 10 * MINUTE,
       }),
-      project({ ...SERIAL, name: 'platform-serial', include: PLATFORM_SERIAL }),
+      project({ ...SERIAL, name: 'serial', include: ALONE }),
       project({
+        ...SERIAL,
         name: 'containers',
         include: [testsIn(CONTAINERS)],
         // What removes containers after a crash is a container too, of an image that is not ours.
         env: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
         testTimeout: 2 * MINUTE,
-        // The kubelet's upgrade loses no request only on an idle machine.
-        maxWorkers: 1,
-        sequence: { groupOrder: 2 },
       }),
     ],
   },

@@ -1,8 +1,6 @@
-# Sourced by `run` and `all`. Defines `step`, and prints a summary when the script ends.
-# A script that sets `results` keeps that directory, and the steps that are listed there are skipped.
+# Sourced by `run`, `all` and `search`. Defines `step`, and prints a summary when the script ends.
 
-temporary=$(mktemp -d)
-results=${results:-$temporary}
+results=$(mktemp -d)
 touch "$results/steps"
 
 # step NAME LIMIT COMMAND...: runs the command, and records its time and exit code. Its test results
@@ -10,8 +8,6 @@ touch "$results/steps"
 step() {
   local name=$1 limit=$2 start=$SECONDS status=0
   shift 2
-  ! grep -q "^$name " "$results/steps" || return 0
-  rm -f "$results/$name.json"
   printf '\n== %s: %s\n' "$name" "$*"
   # In the background, since a trap would wait for a command in the foreground.
   AETHER_TEST_REPORT=$results/$name.json timeout --kill-after=30s "$limit" "$@" &
@@ -40,7 +36,7 @@ interrupt() {
 summarize() {
   local status=0
   node .ci/summary.mjs "$results" || status=1
-  rm -rf "$temporary"
+  rm -rf "$results"
   exit "$status"
 }
 

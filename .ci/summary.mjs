@@ -1,12 +1,11 @@
 // Prints the slowest files, the errors of failed tests, each step's time, every failure, and last
 // `N passed, N failed`. It exits with 1 after a failure, and also when the run was interrupted.
 // The argument is a directory with the list of steps and their reports in vitest's JSON.
-// With `--passed` after it, only the lines of the steps without a failure are printed.
 import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
 /** Steps that prove nothing unless tests have run. */
-const TEST_STEPS = ['unit', 'slow', 'journeys', 'containers']
+const TEST_STEPS = ['unit', 'slow', 'journeys', 'tests', 'containers']
 
 /** The exit code of `timeout` when the limit was reached. */
 const TIMED_OUT = 124
@@ -17,12 +16,13 @@ const SLOWEST_FILES = 20
 /** An error may contain a whole build log, whose cause is usually at its start or its end. */
 const ERROR_LINES_MAX = 60
 
-const [directory, mode] = process.argv.slice(2)
-const lines = readFileSync(join(directory, 'steps'), 'utf8').split('\n').filter(Boolean)
-const steps = lines.map(readStep)
+const [directory] = process.argv.slice(2)
+const steps = readFileSync(join(directory, 'steps'), 'utf8')
+  .split('\n')
+  .filter(Boolean)
+  .map(readStep)
 
-if (mode === '--passed') print(lines.filter((_, at) => steps[at].failures.length === 0).join('\n'))
-else summarize()
+summarize()
 
 function summarize() {
   const failures = steps.flatMap((step) => step.failures.map((text) => `${step.name}: ${text}`))
@@ -36,7 +36,7 @@ function summarize() {
   print(`${'total'.padEnd(28)}${duration(sum('seconds'))}`)
   for (const failure of failures) print(`FAILED ${failure}`)
   if (failures.length > 0 && process.env.SEED) {
-    print(`SEED=${process.env.SEED} replays this run; npm run test:all -- --resume continues it`)
+    print(`SEED=${process.env.SEED} replays this run`)
   }
   print(`${sum('passed')} passed, ${failures.length} failed`)
   process.exitCode = failures.length === 0 ? 0 : 1
@@ -100,10 +100,8 @@ function failuresIn({ name, status, assertionResults }, step) {
 
 /** Reports whether the step selects the test and installs its tools, so that it must run. */
 function isRequired(test, step) {
-  const isTagged = test.tags?.includes('ci') === true
-  if (step === 'journeys') return isTagged
-  if (step.endsWith('-untagged')) return !isTagged
-  return step === 'containers' || step.startsWith('test-')
+  if (step === 'journeys') return test.tags?.includes('ci') === true
+  return step === 'tests' || step === 'containers'
 }
 
 function sum(field) {

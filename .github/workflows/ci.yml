@@ -12,7 +12,7 @@ permissions:
   contents: read
 
 jobs:
-  # A change runs `.ci/run`. The night and a release also run each part of `test:all`.
+  # A change runs `.ci/run`. A release adds `test:all`, and the night also `test:search`.
   plan:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -33,8 +33,12 @@ jobs:
           lookup-only: true
       - id: list
         if: github.event_name == 'schedule' || github.ref_type == 'tag'
-        shell: bash
-        run: .ci/all --parts | jq --raw-output '"parts=\(["ci"] + .)"' >>"$GITHUB_OUTPUT"
+        env:
+          RELEASE: '["ci", "all"]'
+          NIGHT: '["ci", "all", "tests 1/3", "tests 2/3", "tests 3/3", "faults", "mutants 1/3", "mutants 2/3", "mutants 3/3"]'
+        run: |
+          [ "$GITHUB_EVENT_NAME" = schedule ] && parts=$NIGHT || parts=$RELEASE
+          echo "parts=$parts" >>"$GITHUB_OUTPUT"
 
   test:
     needs: plan
@@ -44,7 +48,7 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.plan.outputs.parts) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.part == 'ci' && 90 || 300 }}
     # The tests need Debian 12's old Maven and Gradle, and a checkout that other users can enter.
     # The runner itself has newer tools, and a private home directory.
     container:
@@ -79,11 +83,17 @@ jobs:
       - name: Test the change
         if: matrix.part == 'ci'
         run: .ci/run
-      - name: Run a part of all tests
-        if: matrix.part != 'ci'
+      - name: Run all tests
+        if: matrix.part == 'all'
+        run: npm ci && npm run test:all
+      - name: Search for new bugs
+        if: matrix.part != 'ci' && matrix.part != 'all'
         env:
           PART: ${{ matrix.part }}
-        run: npm ci && npm run test:all -- "$PART"
+        shell: bash
+        run: |
+          read -r part shard <<<"$PART"
+          npm ci && SHARD=$shard npm run test:search -- "$part"
 
   # It runs only if every part has passed, so the next night repeats a failed or cancelled one.
   record-night:

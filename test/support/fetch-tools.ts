@@ -3,7 +3,6 @@
  *
  *   npm run test:fetch                  for the gate: Maven's and npm's caches, the previous release
  *   npm run test:fetch -- --all         also every supported Maven
- *   npm run test:fetch -- --releases    only the previous release
  *   npm run test:fetch -- <version>...  only these releases
  */
 import { cpSync, existsSync } from 'node:fs'
@@ -59,9 +58,7 @@ async function fetchNodes(): Promise<void> {
 }
 
 function startJobs(args: readonly string[]): Promise<unknown>[] {
-  if (args.length > 0 && !args.includes('--all')) {
-    return [buildReleases(args.includes('--releases') ? [PREVIOUS_RELEASE] : args)]
-  }
+  if (args.length > 0 && !args.includes('--all')) return [buildReleases(args)]
   const releases = buildReleases([PREVIOUS_RELEASE])
   return [releases, fetchMavens(), fetchSpring(), fetchNodes()]
 }

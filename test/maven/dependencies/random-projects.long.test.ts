@@ -7,7 +7,7 @@ import { resolveClassPath } from '../../../src/maven/dependencies/class-path.ts'
 import { artifactPath } from '../../../src/maven/index.ts'
 import { SEED } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { MAVEN_VERSIONS, missingMaven } from '../../system/clients/maven.ts'
+import { missingMaven, TESTED_NEWER_MAVENS } from '../../system/clients/maven.ts'
 import { ACTIVATIONS, expectedOf, profilesIn, projectsWith } from './activations.ts'
 import { type Project, pomOf, relocationTo, sourceOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
@@ -75,45 +75,42 @@ const NO_SKIPPER = '-Daether.dependencyCollector.bf.skipper=false'
 
 const withMaven = test.skipIf(missingMaven() !== undefined)
 
-withMaven.each(MAVEN_VERSIONS.slice(1))(
-  'Maven %s agrees on generated projects',
-  async (version) => {
-    const isMaven4 = version.startsWith('4.')
-    const hasNewResolver = !version.startsWith('3.9.')
-    const remote = temporaryDirectory()
-    const group = `com.example.generated.p${process.pid}`
-    onTestFinished(() =>
-      rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
-    )
-    const samples = await fc.sample(fc.noBias(universe), { seed: SEED, numRuns: PROJECTS })
-    const universes = samples.map((sample, at): Record<string, Project> => {
-      const each = hasNewResolver ? withoutDuplicates(sample) : sample
-      return JSON.parse(JSON.stringify(each).replace(/\bG(?=[:<])/g, `${group}.u${at}`))
-    })
-    // Under this id it replaces the only repository that Maven has by default.
-    const xml = `<repositories><repository><id>central</id><url>file://${remote}</url></repository></repositories>`
-    const poms = universes.map((projects, at) => {
-      writeRepository(remote, projects)
-      const name = `${group}.u${at}:app:1`
-      return [`u${at}`, pomOf(name, { ...projects[name], xml })]
-    })
-    const { classPaths, output } = await classPathsOfMaven(
-      Object.fromEntries(poms),
-      version,
-      hasNewResolver ? [NO_SKIPPER] : [],
-    )
-    // Maven refuses ranges that have no version in common.
-    expect(Object.keys(classPaths).length, output).toBeGreaterThan(PROJECTS * 0.9)
-    for (const [name, expected] of Object.entries(classPaths)) {
-      const projects = universes[name.slice(1)]
-      const app = { groupId: `${group}.${name}`, artifactId: 'app', version: '1' }
-      const { value, error } = await resolveClassPath(app, sourceOf(projects), new Map(), isMaven4)
-      const actual = value?.jars.map(({ file }) => artifactPath(file)) ?? error
-      const shown = JSON.stringify(projects).replaceAll(`${group}.${name}`, 'G')
-      expect.soft(actual, shown).toEqual(expected)
-    }
-  },
-)
+withMaven.each(TESTED_NEWER_MAVENS)('Maven %s agrees on generated projects', async (version) => {
+  const isMaven4 = version.startsWith('4.')
+  const hasNewResolver = !version.startsWith('3.9.')
+  const remote = temporaryDirectory()
+  const group = `com.example.generated.p${process.pid}`
+  onTestFinished(() =>
+    rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
+  )
+  const samples = await fc.sample(fc.noBias(universe), { seed: SEED, numRuns: PROJECTS })
+  const universes = samples.map((sample, at): Record<string, Project> => {
+    const each = hasNewResolver ? withoutDuplicates(sample) : sample
+    return JSON.parse(JSON.stringify(each).replace(/\bG(?=[:<])/g, `${group}.u${at}`))
+  })
+  // Under this id it replaces the only repository that Maven has by default.
+  const xml = `<repositories><repository><id>central</id><url>file://${remote}</url></repository></repositories>`
+  const poms = universes.map((projects, at) => {
+    writeRepository(remote, projects)
+    const name = `${group}.u${at}:app:1`
+    return [`u${at}`, pomOf(name, { ...projects[name], xml })]
+  })
+  const { classPaths, output } = await classPathsOfMaven(
+    Object.fromEntries(poms),
+    version,
+    hasNewResolver ? [NO_SKIPPER] : [],
+  )
+  // Maven refuses ranges that have no version in common.
+  expect(Object.keys(classPaths).length, output).toBeGreaterThan(PROJECTS * 0.9)
+  for (const [name, expected] of Object.entries(classPaths)) {
+    const projects = universes[name.slice(1)]
+    const app = { groupId: `${group}.${name}`, artifactId: 'app', version: '1' }
+    const { value, error } = await resolveClassPath(app, sourceOf(projects), new Map(), isMaven4)
+    const actual = value?.jars.map(({ file }) => artifactPath(file)) ?? error
+    const shown = JSON.stringify(projects).replaceAll(`${group}.${name}`, 'G')
+    expect.soft(actual, shown).toEqual(expected)
+  }
+})
 
 withMaven('the installed Maven activates the profiles that the quick test expects', async () => {
   const remote = temporaryDirectory()

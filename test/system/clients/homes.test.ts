@@ -20,7 +20,7 @@ import {
   projectWith,
   SETTINGS,
 } from './homes.ts'
-import { MAVEN_VERSIONS, PLUGIN_CACHE, run } from './maven.ts'
+import { MAVEN_VERSIONS, PLUGIN_CACHE, run, TESTED_NEWER_MAVENS } from './maven.ts'
 import { isSkipped, maven } from './parallel-fixture.ts'
 
 const PASSWORD = 'new password'
@@ -120,7 +120,7 @@ class Laptop {
   }
 }
 
-describe.skipIf(isSkipped).each(MAVEN_VERSIONS.slice(1))('Maven %s', (version) => {
+describe.skipIf(isSkipped).each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
   let installation: string
 
   beforeAll(async () => {

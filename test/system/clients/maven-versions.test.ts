@@ -6,10 +6,10 @@ import { pomOf } from '../../maven/dependencies/poms.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
-import { MAVEN_VERSIONS } from './maven.ts'
+import { TESTED_MAVENS } from './maven.ts'
 import { AETHER, installMaven, isSkipped, maven } from './parallel-fixture.ts'
 
-describe.skipIf(isSkipped).each(MAVEN_VERSIONS)('Maven %s', (version) => {
+describe.skipIf(isSkipped).each(TESTED_MAVENS)('Maven %s', (version) => {
   let company: Awaited<ReturnType<typeof startCompany>>
   let admin: Actor
   let validate: string

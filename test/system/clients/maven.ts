@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { withoutSettings } from '../../support/fixture/environment.ts'
 import { withLock } from '../../support/fixture/port.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 
 /** Why Maven cannot be run here; undefined when it can. */
 export function missingMaven(): string | undefined {
@@ -60,8 +61,14 @@ export function run(
   })
 }
 
-/** One release of each supported Maven line. Whatever depends on Maven's version runs on all. */
+/** One release of each supported Maven line. */
 export const MAVEN_VERSIONS = ['3.8.8', '3.9.16', '3.10.3', '4.0.0-rc-5']
+
+/** The versions for a test that depends on Maven's version: all of them only in `test:search`. */
+export const TESTED_MAVENS = rounds([MAVEN_VERSIONS[2]], MAVEN_VERSIONS)
+
+/** The same, without Maven 3.8. */
+export const TESTED_NEWER_MAVENS = TESTED_MAVENS.filter((version) => version !== MAVEN_VERSIONS[0])
 
 /** The group of everything that these tests deploy, and its directory. */
 export const GROUP = 'com.example.clients'

@@ -10,9 +10,9 @@ import {
   GROUP,
   GROUP_PATH,
   isInstalled,
-  MAVEN_VERSIONS,
   type Run,
   run,
+  TESTED_MAVENS,
 } from './maven.ts'
 import { startProxy } from './meddling-proxy.ts'
 import { isSkipped, maven } from './parallel-fixture.ts'
@@ -102,7 +102,7 @@ async function expectRepeatable(client: Client): Promise<void> {
 }
 
 describe.skipIf(isSkipped)('Maven', () => {
-  test.each(MAVEN_VERSIONS)(
+  test.each(TESTED_MAVENS)(
     '%s repeats an interrupted deploy',
     async (release) => {
       const installed = await maven.fetchMaven(release)

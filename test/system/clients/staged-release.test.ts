@@ -12,7 +12,7 @@ import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
 import { GRADLE_OPTS } from './gradle.ts'
-import { isInstalled, MAVEN_VERSIONS, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
+import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, TESTED_MAVENS } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const RELEASE_PLUGIN = 'org.apache.maven.plugins:maven-release-plugin:3.1.1'
@@ -137,7 +137,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
   })
 
-  test.each(MAVEN_VERSIONS)('Maven %s is staged', async (version) =>
+  test.each(TESTED_MAVENS)('Maven %s is staged', async (version) =>
     expectHeld(`com.v${version.replace(/\W/g, '')}`, await deployWith(version)),
   )
 
@@ -153,7 +153,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect(output).toMatch(/settings\.xml.*env\.AETHER_TOKEN/)
   })
 
-  test.each(MAVEN_VERSIONS)('the Nexus plugin is staged in Maven %s', async (version) => {
+  test.each(TESTED_MAVENS)('the Nexus plugin is staged in Maven %s', async (version) => {
     const name = `nexus${version.replace(/\W/g, '')}`
     const plugin = `<groupId>org.sonatype.plugins</groupId><artifactId>nexus-staging-maven-plugin</artifactId>
       <version>1.7.0</version><extensions>true</extensions>

@@ -1,9 +1,8 @@
 /** The scripts in `.ci`, with `npm`, `docker` and the tools replaced by scripts that do as they are told. */
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import {
   cpSync,
   existsSync,
-  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -39,8 +38,8 @@ describe('.ci/run', () => {
   })
 
   test('uses the fixed seed, whatever its environment says', async () => {
-    const { calls } = await run(['.ci/run'], { env: { SEED: '9', AETHER_TEST_ALL: '1' } })
-    expect(calls).toContain('SEED= ALL= test')
+    const { calls } = await run(['.ci/run'], { env: { SEED: '9', AETHER_TEST_THOROUGH: '1' } })
+    expect(calls).toContain('SEED= THOROUGH= test')
   })
 
   test('runs all steps after a failure, and names every failure', async () => {
@@ -87,136 +86,51 @@ describe('.ci/run', () => {
   })
 })
 
-describe('npm run test:all', () => {
-  const stepsOf = (summary: string[]) => summary.slice(0, -2).map((line) => line.split(' ')[0])
+const stepsOf = (summary: string[]) => summary.slice(3, -2).map((line) => line.split(' ')[0])
 
-  test('runs all parts with all rounds, and with another seed each time', async () => {
-    const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
-    expect(stepsOf(first.summary).join(' ')).toBe(
-      'tools compile fetch test-maven-1-untagged test-maven-2-seeded test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
-    )
-    expect(first.summary.at(-1)).toBe('188 passed, 0 failed')
-    expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
+describe('npm run test:all', () => {
+  test('runs every test once, with the fixed seed', async () => {
+    const env = { SEED: '9', AETHER_TEST_THOROUGH: '1' }
+    const { summary, calls } = await run(['.ci/all'], { env })
+    expect(stepsOf(summary)).toEqual(['tests', 'sim', 'nemesis', 'containers'])
+    expect(summary.at(-1)).toBe('68 passed, 0 failed')
+    expect(calls[1]).toMatch(/^SEED= THOROUGH= .* run --project !containers$/)
+  })
+
+  test.each(['*vitest*', '*test:containers*'])('fails when %s skips a test', async (command) => {
+    const npm = { [command]: { report: report({ passed: 7, skipped: 1 }) } }
+    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toMatch(/, 1 failed$/)
+  })
+
+  test('rejects a folder, and names the command that takes one', async () => {
+    const stderr = expect.stringContaining('npm test -- test/maven --all')
+    expect(await run(['.ci/all', 'test/maven'])).toMatchObject({ exitCode: 2, stderr })
+  })
+})
+
+describe('npm run test:search', () => {
+  test('runs all rounds with another seed each time, and prints it after a failure', async () => {
+    const npm = { '*mutants*': { exitCode: 1 } }
+    const [first, second] = await Promise.all([run(['.ci/search'], { npm }), run(['.ci/search'])])
+    const [, seed] = /^SEED=(\d+) THOROUGH=1 .*--sequence.seed \1$/.exec(first.calls[1])
+    expect(first.summary).toContain(`SEED=${seed} replays this run`)
     expect(first.calls[1]).not.toBe(second.calls[1])
   })
 
-  test('lists parts that together run every step', async () => {
-    const parts = JSON.parse((await run(['.ci/all', '--parts'])).stdout)
-    const steps = []
-    for (const part of parts) steps.push(...stepsOf((await run(['.ci/all', part])).summary))
-    expect(new Set(steps)).toEqual(new Set(stepsOf((await run(['.ci/all'])).summary)))
+  test('has a nightly job for each step and shard', async () => {
+    const workflow = readFileSync(join(ROOT, '.github/workflows/ci.yml'), 'utf8')
+    const calls = []
+    for (const job of JSON.parse(/NIGHT: '(.*)'/.exec(workflow)[1]).slice(2)) {
+      const [part, SHARD] = job.split(' ')
+      calls.push(...(await run(['.ci/search', part], { env: { SEED: '9', SHARD } })).calls)
+    }
+    const whole = (await run(['.ci/search'], { env: { SEED: '9' } })).calls
+    const inThirds = whole.flatMap((call) => [1, 2, 3].map((n) => call.replace('1/1', `${n}/3`)))
+    expect(new Set(calls)).toEqual(new Set(inThirds))
   })
 
-  test.each([
-    ['all', /mutants -- --changed --shard 1\/3$/],
-    ['mutants', /mutants -- --shard 1\/3$/],
-  ])('runs unchanged mutants only if their part is named: %s', async (target, call) => {
-    expect((await run(['.ci/all', target])).calls).toContainEqual(expect.stringMatching(call))
-  })
-
-  test('repeats a test of CI only if it depends on the seed', async () => {
-    const { calls } = await run(['.ci/all', 'maven'])
-    expect(calls.slice(1)).toEqual([
-      expect.stringMatching(/--tags-filter !ci test\/maven\/fixed.long.test.ts$/),
-      expect.stringMatching(/!containers test\/maven\/seeded.test.ts$/),
-    ])
-  })
-
-  test('repeats a test of CI on which other tests depend', async () => {
-    const root = temporaryRoot()
-    mkdirSync(join(root, 'test/platform'), { recursive: true })
-    writeFileSync(join(root, 'test/platform/steps.long.test.ts'), "shuffle: false\ntags: ['ci']")
-    const { calls } = await run(['.ci/all', 'platform'], { root })
-    expect(calls.slice(1)).toEqual([expect.stringMatching(/!containers \S+steps.long.test.ts$/)])
-  })
-
-  test('has a part for every folder with tests', () => {
-    const table = /FOLDERS=\((.*?)\)/s.exec(readFileSync(join(ROOT, '.ci/all'), 'utf8'))[1]
-    const listed = table.match(/'.*'/g).flatMap((folders) => folders.slice(1, -1).split(' '))
-    const isListed = (file) => listed.some((folder) => file.startsWith(`test/${folder}/`))
-    expect(globSync('test/**/*.test.ts', { cwd: ROOT }).filter((it) => !isListed(it))).toEqual([])
-  })
-
-  test.each([
-    ['test/maven', ['test-maven'], / test\/maven\/$/],
-    ['./test/system/sim/', ['test-sim', 'sim'], / test\/system\/sim\/$/],
-    ['sim', ['test-sim-seeded', 'sim'], / test\/system\/sim\/world.test.ts$/],
-    ['mutants-2', ['fetch', 'mutants-2'], / --shard 2\/3$/],
-  ])('runs only what belongs to %s', async (target, steps, call) => {
-    const { summary, calls } = await run(['.ci/all', target], { env: { SEED: '9' } })
-    expect(stepsOf(summary)).toEqual(['tools', 'compile', ...steps])
-    expect(calls[1]).toMatch(/^SEED=9 /)
-    expect(calls[1]).toMatch(call)
-  })
-
-  test('divides the files of a folder between its numbered parts', async () => {
-    const root = temporaryRoot()
-    mkdirSync(join(root, 'test/system/clients'), { recursive: true })
-    for (const name of 'abc') writeFileSync(join(root, `test/system/clients/${name}.test.ts`), '')
-    const { summary, calls } = await run(['.ci/all', 'clients'], { root })
-    expect(stepsOf(summary).slice(3)).toEqual([
-      'test-clients-1-untagged',
-      'test-clients-2-untagged',
-    ])
-    expect(calls.slice(1).map((call) => call.match(/\w\.test\.ts/g))).toEqual([
-      ['a.test.ts', 'c.test.ts'],
-      ['b.test.ts'],
-    ])
-  })
-
-  test('runs the heavy tests of the areas that differ from a commit', async () => {
-    const root = temporaryRoot()
-    cpSync(join(ROOT, 'scripts/testing'), join(root, 'scripts/testing'), { recursive: true })
-    const changedSince = (commit) => run(['.ci/all', '--changed', commit], { root })
-    expect(await changedSince('nowhere')).toMatchObject({ exitCode: 2 })
-    const commit = 'git -c user.name=test -c user.email=test@example.com commit --no-gpg-sign -qm 1'
-    execFileSync('sh', ['-ec', `git init -q; git add .; ${commit}`], { cwd: root })
-    expect(await changedSince('HEAD')).toMatchObject({ exitCode: 0, calls: [] })
-
-    mkdirSync(join(root, 'src/maven'), { recursive: true })
-    writeFileSync(join(root, 'src/maven/new.ts'), '')
-    const { exitCode, calls } = await changedSince('HEAD')
-    expect(exitCode).toBe(0)
-    expect(calls.join('\n').match(/test\/\S+/g)).toEqual(['test/maven/fixed.long.test.ts'])
-  })
-
-  test('rejects a second folder instead of ignoring it', async () => {
-    const ran = await run(['.ci/all', 'test/maven', 'test/system/sim'])
-    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('takes one part') })
-  })
-
-  test('rejects a folder that does not exist, and names the parts', async () => {
-    const ran = await run(['.ci/all', 'test/mavn'])
-    expect(ran).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining('maven-3 storage node'),
-    })
-  })
-
-  test('fails when a test with containers is skipped', async () => {
-    const npm = { '*test:containers*': { report: report({ passed: 7, skipped: 1 }) } }
-    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('187 passed, 1 failed')
-  })
-
-  test.each([
-    [['ci'], 0],
-    [[], 1],
-  ])('treats a skipped test with the tags %j as %i failures', async (tags, exitCode) => {
-    const npm = { '*tags-filter*': { report: report({ passed: 1, skipped: 1, tags }) } }
-    expect(await run(['.ci/all', 'maven'], { npm })).toMatchObject({ exitCode })
-  })
-
-  test('fails when a test is skipped, and resumes with the steps that have not passed', async () => {
-    const root = temporaryRoot()
-    const npm = { '*world.test.ts': { report: report({ passed: 1, skipped: 1 }) } }
-    const first = await run(['.ci/all'], { npm, root, env: { SEED: '7' } })
-    expect(first.summary).toContain('FAILED test-sim-seeded: a.test.ts: skipped 1 was skipped')
-    const resumed = await run(['.ci/all', '--resume'], { root })
-    expect(resumed.calls.slice(first.calls.length)).toEqual([
-      expect.stringContaining('compile'),
-      expect.stringMatching(/^SEED=7 .*world.test.ts$/),
-    ])
-    expect(resumed.summary.at(-1)).toBe('188 passed, 0 failed')
+  test('rejects an unknown part', async () => {
+    expect(await run(['.ci/search', 'maven'])).toMatchObject({ exitCode: 2, calls: [] })
   })
 })
 
@@ -255,15 +169,11 @@ function temporaryRoot(): string {
 /** `calls` has a line for each call of `npm`, and for each start and end of `dockerd`. */
 async function run(
   [command, ...args]: string[],
-  { npm = {}, env = {}, engine = 'reachable', root = temporaryRoot() } = {},
+  { npm = {}, env = {}, engine = 'reachable' } = {},
 ) {
+  const root = temporaryRoot()
   cpSync(join(ROOT, '.ci'), join(root, '.ci'), { recursive: true })
-  for (const folder of ['bin', 'test/maven', 'test/system/sim']) {
-    mkdirSync(join(root, folder), { recursive: true })
-  }
-  writeFileSync(join(root, 'test/maven/seeded.test.ts'), "import * as fc from 'fast-check'")
-  writeFileSync(join(root, 'test/maven/fixed.long.test.ts'), '')
-  writeFileSync(join(root, 'test/system/sim/world.test.ts'), '')
+  mkdirSync(join(root, 'bin'))
   const script = (name: string, text: string) =>
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   const log = join(root, 'calls.log')
@@ -276,7 +186,7 @@ async function run(
   script(
     'npm',
     `case "$*" in *test:fetch*) exit ;; esac
-    echo "SEED=$SEED ALL=$AETHER_TEST_ALL $*" >> ${log}
+    echo "SEED=$SEED THOROUGH=$AETHER_TEST_THOROUGH $*" >> ${log}
     case "$*" in ${cases.join('\n')} esac`,
   )
   script('sudo', 'shift; exec "$@"')

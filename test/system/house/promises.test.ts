@@ -17,13 +17,13 @@ const journeys = files
 function promisesIn(text: string) {
   const pathsIn = (cell) => (cell.match(/[^`, ]+/g) ?? []).map((name) => `test/${name}.test.ts`)
   return text.match(/^\| (?!Promise ).*/gm).map((row) => {
-    const [, promise, gate, nightly] = row.split('|')
-    return { promise, gate: pathsIn(gate), nightly: pathsIn(nightly) }
+    const [, promise, gate, others] = row.split('|')
+    return { promise, gate: pathsIn(gate), others: pathsIn(others) }
   })
 }
 
 test('every guard exists', () => {
-  const named = promisesIn(page).flatMap(({ gate, nightly }) => [...gate, ...nightly])
+  const named = promisesIn(page).flatMap(({ gate, others }) => [...gate, ...others])
   expect(named.length).toBeGreaterThan(30)
   expect(named.filter((name) => !files.some(({ path }) => path === name))).toEqual([])
 })

@@ -1,7 +1,4 @@
-import { globSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { heavyTestsOf } from '../../../scripts/testing/changed.ts'
 import { selectTests } from '../../../scripts/testing/selection.ts'
 
 const QUICK = 'test/cache/a.test.ts'
@@ -29,27 +26,5 @@ describe('npm test', () => {
     ['test/mavn', 'no test file matches'],
   ])('explains why %s selects nothing', (filter, reason) => {
     expect(selectTests(filter, FILES, false).error).toContain(reason)
-  })
-})
-
-describe('test:all --changed', () => {
-  test.each([
-    ['src/cache/engine.ts', [LONG]],
-    ['src/mirror/build.ts', [CLIENT]],
-    ['src/base/jobs.ts', [LONG, CLIENT, IMAGE]],
-    ['test/cache/samples/keys.txt', [LONG]],
-    [CLIENT, [CLIENT]],
-    [QUICK, []],
-    ['docs/operate/backup.md', []],
-    ['src/cache/README.md', []],
-  ])('selects the heavy tests of %s', (path, selected) => {
-    expect(heavyTestsOf([path], FILES)).toEqual(selected)
-  })
-
-  test('knows heavy tests for every folder of the source', () => {
-    const cwd = join(import.meta.dirname, '../../..')
-    const files = globSync('test/**/*.test.ts', { cwd })
-    const hasNone = (folder) => heavyTestsOf([`${folder}/index.ts`], files).length === 0
-    expect(globSync('src/*', { cwd }).filter(hasNone)).toEqual([])
   })
 })

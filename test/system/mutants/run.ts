@@ -333,7 +333,7 @@ async function tryModel(directory: string): Promise<Verdict> {
 
 /** Returns a check that runs some tests of one file with real clients. */
 function clientCheck({ name, titles }: { name: string; titles: readonly string[] }) {
-  const selection = ['--project=clients', `--testNamePattern=${titles.join('|')}`]
+  const selection = ['--project=heavy', `--testNamePattern=${titles.join('|')}`]
   const run = async (directory: string) => {
     await build(directory)
     return tryScenarios([name], directory, { selection })
@@ -352,7 +352,7 @@ async function tryScenarios(
   names: readonly string[],
   directory: string,
   {
-    selection = ['--project=unit', '--project=slow', '--project=long'],
+    selection = ['--project=unit', '--project=slow', '--project=heavy'],
     isThorough,
   }: ScenarioOptions = {},
 ): Promise<Verdict> {
@@ -379,7 +379,7 @@ function run(directory: string, command: readonly string[], isThorough = true): 
   // A report that somebody else waits for must not get the failures that are wanted here.
   const { AETHER_TEST_REPORT: _, ...inherited } = process.env
   // These seeds are known to find the mutants.
-  const env = { ...inherited, AETHER_TEST_ALL: isThorough ? '1' : '0', SEED: '1' }
+  const env = { ...inherited, AETHER_TEST_THOROUGH: isThorough ? '1' : '0', SEED: '1' }
   const child = spawn(process.execPath, command, {
     cwd: directory,
     env,
