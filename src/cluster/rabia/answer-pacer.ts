@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
-import { sizeOf } from './history.ts'
 import type { Decided } from './message.ts'
+import { batchTicks } from './retransmission-timer.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
@@ -17,9 +17,7 @@ export class AnswerPacer {
   }
 
   recordAnswer(peer: NodeId, { first, decisions }: Decided): void {
-    let units = 0
-    for (const batch of decisions) units += batch ? sizeOf(batch) : 0
-    const ticks = Math.floor(units / REPEATED_UNITS_PER_TICK)
+    const ticks = batchTicks(decisions)
     if (ticks > 0) this.#inFlight.set(peer, { end: first + decisions.length, ticks })
   }
 
@@ -35,6 +33,3 @@ export class AnswerPacer {
     }
   }
 }
-
-/** About 400 KB per second. Smaller answers, which are the usual ones, are repeated at once. */
-const REPEATED_UNITS_PER_TICK = 8 * 1_024

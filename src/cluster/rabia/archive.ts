@@ -104,7 +104,7 @@ export class SnapshotArchive {
 const RETRY_TICKS = 50
 
 /**
- * Time after its last request for which a fetch counts as active. Two seconds is longer than a slow
+ * Time after its last request for which a fetch counts as active. Ten seconds is longer than a slow
  * link needs for a chunk, and delays the next snapshot only briefly if the other node has failed.
  */
-const FETCH_TIMEOUT_TICKS = 100
+const FETCH_TIMEOUT_TICKS = 500

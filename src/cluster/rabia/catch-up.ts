@@ -1,19 +1,26 @@
 import { hex } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { SnapshotChunk, SnapshotFetch, SnapshotOffer } from './message.ts'
+import {
+  CHUNK_BYTES_MAX,
+  type SnapshotChunk,
+  type SnapshotFetch,
+  type SnapshotOffer,
+} from './message.ts'
+import { slowTransferTicks } from './retransmission-timer.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Fetches a snapshot from another node, one chunk at a time. Equal snapshots have equal bytes, so
- * the fetch can resume from a different node if the sender stops responding.
+ * the fetch can resume from a different node if the sender stops responding. A chunk is requested
+ * again only after a reconnect, or when the fetch has stalled and a new offer resumes it.
  */
 export class CatchUp {
   #transfer: Transfer | undefined
 
   /** Whether a snapshot is being fetched, and its sender is still responding. */
   get isInProgress(): boolean {
-    return this.#transfer !== undefined && this.#transfer.idleTicks < STALLED_TICKS
+    return this.#transfer !== undefined && this.#transfer.idleTicks < patienceTicks(this.#transfer)
   }
 
   /** Handles an offer. If it is accepted, returns the request to send to the offering node. */
@@ -21,10 +28,12 @@ export class CatchUp {
     if (offer.sizeBytes === 0 || offer.sizeBytes > SNAPSHOT_BYTES_MAX) return undefined
     const current = this.#transfer
     if (current && !acceptsOffer(current, from, offer)) return undefined
-    this.#transfer =
+    const slowness = current ? Math.min(2 * current.slowness, SLOWNESS_MAX) : 1
+    const { bytes, filled } =
       current?.offer.sha256 === offer.sha256
-        ? { ...current, from, idleTicks: 0 }
-        : { from, offer, bytes: new Uint8Array(offer.sizeBytes), filled: 0, idleTicks: 0 }
+        ? current
+        : { bytes: new Uint8Array(offer.sizeBytes), filled: 0 }
+    this.#transfer = { from, offer, bytes, filled, slowness, idleTicks: 0 }
     return requestOf(this.#transfer)
   }
 
@@ -51,21 +60,17 @@ export class CatchUp {
     return { kind: 'complete', bytes }
   }
 
-  /**
-   * Advances the timers, and returns a request to resend if a retry is due. All slots before `slot`
-   * are applied.
-   */
-  tick(slot: SlotNumber): { readonly from: NodeId; readonly request: SnapshotFetch } | undefined {
-    const transfer = this.#transfer
-    if (!transfer) return undefined
-    const isObsolete = transfer.offer.slot < slot
-    if (isObsolete) {
-      this.#transfer = undefined
-      return undefined
-    }
-    transfer.idleTicks++
-    if (!this.isInProgress || transfer.idleTicks % RETRY_TICKS !== 0) return undefined
-    return { from: transfer.from, request: requestOf(transfer) }
+  /** Returns the unanswered request, if it went to `peer`. */
+  pendingRequestTo(peer: NodeId): SnapshotFetch | undefined {
+    return this.#transfer?.from === peer ? requestOf(this.#transfer) : undefined
+  }
+
+  /** Advances the timer. All slots before `slot` are applied. */
+  tick(slot: SlotNumber): void {
+    if (!this.#transfer) return
+    const isObsolete = this.#transfer.offer.slot < slot
+    if (isObsolete) this.#transfer = undefined
+    else this.#transfer.idleTicks++
   }
 }
 
@@ -82,30 +87,35 @@ type Transfer = {
   /** Number of bytes received so far. */
   filled: number
   idleTicks: number
+  /** Factor on the time that a chunk may take. It doubles with each stall. */
+  readonly slowness: number
 }
 
-/** Retry interval of 0.2 seconds for a lost chunk. A chunk normally takes milliseconds. */
-const RETRY_TICKS = 10
+/** Time for a chunk's round trip, 0.2 seconds, apart from the transfer of its bytes. */
+const ROUND_TRIP_TICKS = 10
 
-/**
- * One second of silence, after which an offer from another node is accepted. An offer from the same
- * node is accepted after twice this time, or immediately if its snapshot is newer.
- */
-const STALLED_TICKS = 50
+/** Limit of `Transfer.slowness`. A chunk may then take 20 seconds, as at 100 kbit/s. */
+const SLOWNESS_MAX = 8
 
 /** Roughly the maximum string length, and hundreds of times the usual control state size. */
 const SNAPSHOT_BYTES_MAX = 512 * 1_024 * 1_024
 
-/** Reports whether the offer `next` from `sender` may replace or resume the current transfer. */
-function acceptsOffer(
-  { from, offer, idleTicks }: Transfer,
-  sender: NodeId,
-  next: SnapshotOffer,
-): boolean {
-  // A sender that offers a newer snapshot has discarded the snapshot that is being fetched.
-  if (sender === from) return idleTicks >= 2 * STALLED_TICKS || next.slot > offer.slot
-  return idleTicks >= STALLED_TICKS
+/** Returns the ticks of silence after which the requested chunk counts as lost. */
+function patienceTicks({ bytes, filled, slowness }: Transfer): number {
+  const chunkBytes = Math.min(bytes.length - filled, CHUNK_BYTES_MAX)
+  return ROUND_TRIP_TICKS + slowness * slowTransferTicks(chunkBytes)
 }
+
+/** Reports whether the offer `next` from `sender` may replace or resume the current transfer. */
+function acceptsOffer(transfer: Transfer, sender: NodeId, next: SnapshotOffer): boolean {
+  const overdueTicks = transfer.idleTicks - patienceTicks(transfer)
+  if (sender !== transfer.from) return overdueTicks >= 0
+  // A sender that offers a newer snapshot has discarded the snapshot that is being fetched.
+  return overdueTicks >= OTHERS_FIRST_TICKS || next.slot > transfer.offer.slot
+}
+
+/** One second, in which only other nodes may take over from a sender that has stalled. */
+const OTHERS_FIRST_TICKS = 50
 
 function requestOf({ offer, filled }: Transfer): SnapshotFetch {
   const { slot, sha256 } = offer

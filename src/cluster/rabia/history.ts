@@ -74,6 +74,15 @@ export class History {
     return { kind: 'decided', first, decisions: this.#range(first), end: this.end }
   }
 
+  /** Reports whether the retained decisions from slot `first` on are too large for one message. */
+  exceedsOneAnswer(first: SlotNumber): boolean {
+    if (first < this.#firstSlot) return false
+    const start = this.#oldestIndex + (first - this.#firstSlot)
+    const decisions = this.#decisions.slice(start, start + RANGE_SLOTS_MAX + 1)
+    const units = decisions.reduce((sum, decision) => sum + (decision?.units ?? 0), 0)
+    return decisions.length > RANGE_SLOTS_MAX || (decisions.length > 1 && units > RANGE_UNITS_MAX)
+  }
+
   #range(first: SlotNumber): (Batch | null)[] {
     const batches: (Batch | null)[] = []
     let units = 0

@@ -122,6 +122,7 @@ export class Rabia {
       case 'connected':
         this.#peers.forgetApplied(input.peer)
         this.#transfer.connected(input.peer)
+        this.#retransmission.expectNoMore(input.peer)
         this.#repeatTo([input.peer])
         break
       case 'message':
@@ -161,7 +162,8 @@ export class Rabia {
       // Seal the waiting requests even if other batches are ahead, so that they are not delayed
       // further.
       this.#seal()
-      this.#repeatTo(peers)
+      const batches = [this.#sequencer.repetition()?.batch, ...this.#clientRequests.open]
+      this.#repeatTo(peers, this.#retransmission.mayRepeat(batches))
     } else {
       this.#reader.queryMarks(peers)
     }
@@ -176,12 +178,12 @@ export class Rabia {
   }
 
   /** Resends everything that `peers` may have missed (R4), and requests what this node missed. */
-  #repeatTo(peers: readonly NodeId[]): void {
+  #repeatTo(peers: readonly NodeId[], withBatches = true): void {
     const ballots = this.#sequencer.repetition()
-    if (ballots) this.#out.send(peers, ballots)
+    if (ballots) this.#out.send(peers, withBatches ? ballots : { ...ballots, batch: undefined })
     for (const batch of this.#clientRequests.open) {
       this.#sequencer.queue.add(batch)
-      this.#out.send(peers, { kind: 'forward', batch })
+      if (withBatches) this.#out.send(peers, { kind: 'forward', batch })
     }
     this.#fetchDecisions(peers)
     this.#votingRight.sendRecall(peers)
@@ -191,7 +193,7 @@ export class Rabia {
 
   /** Requests all decisions from the current slot on. */
   #fetchDecisions(peers: readonly NodeId[]): void {
-    if (this.#transfer.isInProgress) return
+    if (this.#transfer.isInProgress || this.#retransmission.expectsDecisions) return
     this.#out.send(peers, { kind: 'fetch', slot: this.#ledger.slot })
   }
 
@@ -316,7 +318,7 @@ export class Rabia {
     if (message.batch) this.#sequencer.learn(message.batch)
     const { slot, history } = this.#ledger
     if (message.slot < history.end) {
-      if (this.#sequencer.needsDecisions(message)) this.#transfer.serveDecisions(from, message.slot)
+      if (this.#sequencer.needsDecisions(message)) this.#transfer.answerBallots(from, message.slot)
       this.#sequencer.propose()
     } else if (message.slot === slot && this.#votingRight.mayVote) {
       this.#sequencer.receive(from, message)
@@ -332,7 +334,11 @@ export class Rabia {
     const hasAdvanced = this.#sequencer.adopt(message)
     this.#retransmission.reached(message.end)
     if (!hasAdvanced) return
-    if (this.#ledger.slot < message.end) this.#fetchDecisions([from])
+    this.#retransmission.expectNoMore(from)
+    if (this.#ledger.slot < message.end && !this.#retransmission.expectsDecisions) {
+      this.#fetchDecisions([from])
+      this.#retransmission.expectMore(from, message)
+    }
     this.#enterSlot()
   }
 

@@ -1,4 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
+import { slowTransferMs } from '../../base/slow-link.ts'
+import type { Batch } from './batch.ts'
+import { sizeOf } from './history.ts'
+import type { Decided } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
@@ -13,6 +17,10 @@ export class RetransmissionTimer {
   #hasFetchedInTick = false
   /** The highest slot that any node is known to have reached. */
   #highestSlot: SlotNumber = 0
+  /** The last tick in which the batches of the latest repeat may still be on their way. */
+  #batchesSentTick = 0
+  /** The peer from which more decisions are expected, until that tick. */
+  #source: { readonly peer: NodeId; readonly untilTick: number } | undefined
 
   /**
    * Advances the timer, and returns the action for a replica at `slot`. A replica that has pending
@@ -38,6 +46,28 @@ export class RetransmissionTimer {
     return peers.slice(index, index + 1)
   }
 
+  /** Reports whether a repeat may include these batches. If so, later repeats go without them. */
+  mayRepeat(batches: readonly (Batch | undefined)[]): boolean {
+    if (this.#ticks < this.#batchesSentTick) return false
+    this.#batchesSentTick = this.#ticks + Math.min(batchTicks(batches), BATCH_PAUSE_TICKS_MAX)
+    return true
+  }
+
+  /** Records a request to `peer` for the decisions that follow its `answer`. */
+  expectMore(peer: NodeId, answer: Decided): void {
+    this.#source = { peer, untilTick: this.#ticks + batchTicks(answer.decisions) }
+  }
+
+  /** Whether decisions are probably on their way, so that any other peer would only repeat them. */
+  get expectsDecisions(): boolean {
+    return this.#ticks < (this.#source?.untilTick ?? 0)
+  }
+
+  /** Stops expecting decisions from `peer`. */
+  expectNoMore(peer: NodeId): void {
+    if (this.#source?.peer === peer) this.#source = undefined
+  }
+
   /** Records that some node has reached `slot`. */
   reached(slot: SlotNumber): void {
     this.#highestSlot = Math.max(this.#highestSlot, slot)
@@ -58,6 +88,21 @@ export class RetransmissionTimer {
     return true
   }
 }
+
+/** Returns the ticks that `sizeBytes` may need on a slow link. It is 0 for the usual messages. */
+export function slowTransferTicks(sizeBytes: number): number {
+  return Math.floor(slowTransferMs(sizeBytes) / TICK_MS)
+}
+
+export function batchTicks(batches: readonly (Batch | null | undefined)[]): number {
+  return slowTransferTicks(batches.reduce((sum, batch) => sum + (batch ? sizeOf(batch) : 0), 0))
+}
+
+/** The tick interval that the timeouts of this folder assume. */
+const TICK_MS = 20
+
+/** Longest pause between two repeats of batches. Clients wait for a batch that was lost. */
+const BATCH_PAUSE_TICKS_MAX = 100
 
 /** Idle poll interval. It closes an unnoticed gap within a second, at negligible cost. */
 const IDLE_TICKS = 16

@@ -91,9 +91,19 @@ export class SnapshotTransfer {
     if (message) this.#out.send([from], message)
   }
 
-  /** Handles a new connection to `peer`. Earlier answers may have been lost. */
+  /**
+   * Serves a node whose ballots are for the decided slot `first`, unless it has missed more than
+   * one answer holds. It sends its ballots to every peer, but fetches that much from only one.
+   */
+  answerBallots(from: NodeId, first: SlotNumber): void {
+    if (!this.#ledger.history.exceedsOneAnswer(first)) this.serveDecisions(from, first)
+  }
+
+  /** Handles a new connection to `peer`. Earlier requests and answers may have been lost. */
   connected(peer: NodeId): void {
     this.#pacer.forget(peer)
+    const request = this.#catchUp.pendingRequestTo(peer)
+    if (request) this.#out.send([peer], request)
   }
 
   /** Responds to a node that is fetching a snapshot. */
@@ -161,8 +171,7 @@ export class SnapshotTransfer {
     this.#pacer.tick()
     const save = this.#archive.tick()
     if (save) this.#out.push(save)
-    const retry = this.#catchUp.tick(this.#ledger.slot)
-    if (retry) this.#out.send([retry.from], retry.request)
+    this.#catchUp.tick(this.#ledger.slot)
     this.#saveReceived()
     this.trim(agreed)
   }

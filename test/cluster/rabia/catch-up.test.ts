@@ -328,7 +328,49 @@ test('a member behind a slow link catches up at the speed of that link, while th
 })
 
 test.each([
-  ['after a pause', (cluster: Cluster) => Array.from({ length: 40 }, () => cluster.tick([a]))],
+  { mbit: 4, timesMax: 1.01 },
+  { mbit: 0.25, timesMax: 1.5 },
+])('a link of $mbit Mbit/s carries a snapshot about once', ({ mbit, timesMax }) => {
+  const bytesPerTick = (mbit * 1_000_000) / 8 / 50
+  const cluster = leaveBehind(LONG)
+  const sizeBytes = cluster.host(a).snapshot!.bytes.length
+  const queued: { packet: Cluster['packets'][number]; dueTick: number }[] = []
+  let tick = 0
+  let carriedBytes = 0
+  cluster.link = (packet) => {
+    if (packet.to !== c) return true
+    const bytes = packet.message.kind === 'snapshot-chunk' ? packet.message.bytes.length : 0
+    carriedBytes += bytes
+    const startTick = Math.max(tick, queued.at(-1)?.dueTick ?? 0)
+    queued.push({ packet, dueTick: startTick + bytes / bytesPerTick })
+    return false
+  }
+  cluster.start(c)
+  for (; tick < (2 * sizeBytes) / bytesPerTick && jumps(cluster, c).length === 0; tick++) {
+    cluster.tick()
+    while (queued[0] && queued[0].dueTick <= tick) {
+      const { from, message } = queued.shift()!.packet
+      cluster.input(c, { kind: 'message', from, message })
+    }
+    cluster.settle()
+  }
+  expect(jumps(cluster, c)).toEqual([12])
+  expect(carriedBytes).toBeLessThan(timesMax * sizeBytes)
+})
+
+test('a chunk that was lost with its connection is requested again at once', () => {
+  const cluster = leaveBehind(LONG)
+  cluster.link = ({ message }) => message.kind !== 'snapshot-chunk'
+  cluster.start(c)
+  cluster.settle()
+  cluster.link = () => true
+  cluster.input(c, { kind: 'connected', peer: a })
+  cluster.settle()
+  expect(jumps(cluster, c)).toEqual([12])
+})
+
+test.each([
+  ['after a pause', (cluster: Cluster) => Array.from({ length: 100 }, () => cluster.tick([a]))],
   ['after a reconnect', (cluster: Cluster) => cluster.input(a, { kind: 'connected', peer: c })],
 ])('a large answer that was lost is sent again %s', (_, recover) => {
   const cluster = new Cluster([a, b, c])
