@@ -15,6 +15,7 @@
  *    work of an overloaded primary would be wasted.
  * 6. The deadline is earlier while this node has no quorum; see `FailoverWait`.
  */
+
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type {
   Conflict,
@@ -25,6 +26,7 @@ import type {
   Written,
 } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
+import { slowTransferMs } from '../../base/slow-link.ts'
 import { laterOf, VERSION_NONE } from '../../base/write-version.ts'
 import { FailoverWait, LOST, type PartitionRow } from '../partition/index.ts'
 import type { HostCluster } from './host-options.ts'
@@ -41,7 +43,7 @@ import {
   type MapResponses,
   type ReceivedCall,
 } from './map-call.ts'
-import type { PartitionExport } from './partition-export.driver.ts'
+import { EXPORT_PAGE_BYTES, type PartitionExport } from './partition-export.driver.ts'
 import { consistencyOf, rowNumberOf } from './partitioning.ts'
 import { PrimaryCalls, type RelaysTo } from './primary-calls.driver.ts'
 import type { Forgotten, MapWrite, Witness } from './replica/index.ts'
@@ -224,7 +226,9 @@ export class MapRouter {
     const openCall: OpenCall = { location, row, giveUp }
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeMapResponse(kind, bytes)
-    const timer = setTimeout(() => giveUp(`${to} is not responding`), ATTEMPT_MS)
+    const sizeBytes = kind === 'export' ? EXPORT_PAGE_BYTES : request.length
+    const attemptMs = ATTEMPT_MS + slowTransferMs(sizeBytes)
+    const timer = setTimeout(() => giveUp(`${to} is not responding`), attemptMs)
     void this.#calls.call(to, request, { timeoutMs: remainingMs, decode }).then((result) => {
       if (result.ok) {
         if (result.value.ok) firstSuccess.resolve(result.value)
@@ -290,8 +294,8 @@ export type MapCluster = HostCluster & {
 export type RoutedRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown
 
 /**
- * Time after which a call without a response is retried. Most responses take milliseconds, and a
- * retry costs as much as the original call.
+ * Time after which a call without a response is retried, apart from the transfer of its bytes. Most
+ * responses take milliseconds, and a retry costs as much as the original call.
  */
 const ATTEMPT_MS = 2_000
 

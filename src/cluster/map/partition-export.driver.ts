@@ -61,7 +61,7 @@ export type PartitionExportParts = {
 
 /** Page limits in entries and bytes. A full page takes a few milliseconds to read. */
 const PAGE_ENTRIES = 1_000
-const PAGE_BYTES = 1_024 * 1_024
+export const EXPORT_PAGE_BYTES = 1_024 * 1_024
 
 /** Maximum number of open snapshots. Enough for several backups, which each use a few at a time. */
 const SNAPSHOTS_MAX = 64
@@ -259,7 +259,7 @@ export class PartitionExport {
         const value = this.#get(partition, key)
         if (value === 'damaged') return undefined
         sizeBytes += key.length + (value?.length ?? 0)
-        if (sizeBytes > PAGE_BYTES) return undefined
+        if (sizeBytes > EXPORT_PAGE_BYTES) return undefined
         const entry = value && decodeLiveEntry(partition, { key, value })
         if (entry !== undefined) entries.push(entry)
         else if (query.listsDeleted) deleted.push({ space, partitionKey, sortKey })
@@ -279,7 +279,7 @@ export class PartitionExport {
     if (openExport?.partition !== partition) return undefined
     openExport.timer.refresh()
     const { gte, lt } = boundsOf(partition, query)
-    const range = { gte: from ?? gte, lt, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
+    const range = { gte: from ?? gte, lt, limit: PAGE_ENTRIES, bytesMax: EXPORT_PAGE_BYTES }
     const found = await openExport.snapshot
       .scan({ ...range, includesDamaged: true })
       .catch((error) => {

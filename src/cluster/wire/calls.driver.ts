@@ -49,7 +49,7 @@ export class Calls {
 
   /**
    * Sends a request to `to`, and resolves with the decoded response. The call fails immediately if
-   * the request cannot be sent, and otherwise after `timeoutMs` at the latest. `decode` returns
+   * the request cannot be sent, and otherwise after `timeoutMs` (see `isBulk`). `decode` returns
    * undefined for an invalid response, which is counted as malformed.
    *
    * A plain `request` is copied. A prepared request is not copied and must not be modified. It may
@@ -78,7 +78,12 @@ export class Calls {
     }
     load.pendingBytes += length
     const { promise, resolve } = Promise.withResolvers<Result<T, CallFailure>>()
-    const timer = clock.after(timeoutMs, () => finish(noResponse(`${to} is not responding`)))
+    const timeOut = () => finish(noResponse(`${to} is not responding`))
+    let timer = clock.after(timeoutMs, timeOut)
+    const restartTimeout = () => {
+      timer.cancel()
+      timer = clock.after(timeoutMs, timeOut)
+    }
     const finish = (result: Result<T, CallFailure>) => {
       timer.cancel()
       load.pending.delete(number)
@@ -91,7 +96,7 @@ export class Calls {
       finish(decoded === undefined ? noResponse(`${to} sent an invalid response`) : ok(decoded))
       return decoded !== undefined
     }
-    load.pending.set(number, { complete, fail: (failure) => finish(err(failure)) })
+    load.pending.set(number, { complete, restartTimeout, fail: (failure) => finish(err(failure)) })
     return promise
   }
 
@@ -125,6 +130,7 @@ export class Calls {
     const call = this.#peers.get(from)?.pending.get(number)
     switch (kind) {
       case RESPONSE:
+        if (this.#options.isBulk) this.#restartTimeoutsBehind(from, call)
         return call?.complete(bytes) ?? true
       case BUSY:
         call?.fail({ kind: 'not-sent', reason: `${from} is overloaded` })
@@ -134,6 +140,15 @@ export class Calls {
         return true
       default:
         return false
+    }
+  }
+
+  /** Restarts the timeouts of the calls sent after `answered`, or of all if it has timed out. */
+  #restartTimeoutsBehind(peer: NodeId, answered: PendingCall | undefined): void {
+    let isBehind = answered === undefined
+    for (const call of this.#peers.get(peer)?.pending.values() ?? []) {
+      if (isBehind) call.restartTimeout()
+      isBehind ||= call === answered
     }
   }
 
@@ -226,6 +241,11 @@ export type CallsOptions = {
   /** Called when the connection to a peer has closed. */
   readonly disconnected?: (peer: NodeId) => void
   readonly limits?: Partial<CallLimits>
+  /**
+   * Whether requests or responses are large, and so wait for each other on a slow link. A timeout
+   * then counts from the last response to an earlier call.
+   */
+  readonly isBulk?: boolean
   readonly clock?: MonotonicClock | undefined
 }
 
@@ -303,6 +323,7 @@ type PendingCall = {
   /** Completes the call with a response. Returns false if the response is malformed. */
   complete(bytes: Uint8Array): boolean
   fail(failure: CallFailure): void
+  restartTimeout(): void
 }
 
 type PeerLoad = {

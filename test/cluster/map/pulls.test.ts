@@ -77,3 +77,14 @@ test('whoever ends while it waits does not ask', () => {
   pulls.release('a')
   expect(sent).toEqual(['a1', 'b1', 'd1'])
 })
+
+test('requests behind a large page are in line while its successor may be on the way', () => {
+  for (const asker of ['a', 'b', 'c']) ask(asker, 1)
+  const inLine = (nowMs: number) => ['a', 'b', 'c'].filter((it) => pulls.isInLine(it, nowMs))
+  expect(inLine(0)).toEqual([])
+  // The request of `a` was overtaken, so it is lost.
+  pulls.received('b', 'n' as NodeId, 500_000, 1_000)
+  ask('b', 2)
+  expect(inLine(5_000)).toEqual(['b', 'c'])
+  expect(inLine(7_000)).toEqual([])
+})

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { type CallServer, Calls } from '../../../src/cluster/wire/calls.driver.ts'
@@ -213,4 +213,22 @@ test('a payload that is neither request nor answer is malformed', async () => {
   expect(b.malformed).toBe(hostile.length)
   expect(await call('no request', 20)).toMatchObject(failure('no-answer'))
   expect(b.malformed).toBe(hostile.length + 1)
+})
+
+test('a bulk call waits while earlier calls are answered, but not for later ones', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  asking = new Calls({ network: a, channel: CHANNEL, serve: async () => utf8(''), isBulk: true })
+  open.push(asking)
+  b.isHeld = true
+  const calls = []
+  for (const request of ['lost', 'first', 'second', 'third']) {
+    calls.push(call(request, 3_000))
+    await vi.advanceTimersByTimeAsync(0)
+  }
+  for (const response of b.held.slice(1)) {
+    await vi.advanceTimersByTimeAsync(2_000)
+    b.deliver(response)
+  }
+  expect((await Promise.all(calls)).map(({ ok }) => ok)).toEqual([false, true, true, true])
 })

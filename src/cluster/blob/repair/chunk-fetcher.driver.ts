@@ -40,6 +40,12 @@ export const FETCH_CONCURRENCY = 8
  */
 const FETCHES_WAITING_MAX = 1_024
 
+/**
+ * Timeout of a segment's read. No client waits for it, and a failure discards the chunk's earlier
+ * segments. On a slow link, segments wait behind the pages of the map.
+ */
+const READ_TIMEOUT_MS = 30_000
+
 /** Fetch rate limit. It leaves most of a fast disk and network to clients. */
 const FETCH_BYTES_PER_SECOND = 200_000_000
 
@@ -164,7 +170,13 @@ export class ChunkFetcher {
       const local = await this.#chunks.read(entry.digest, into, index * SEGMENT_BYTES)
       if (local.ok && isIntact(into, entry, index)) return 'fetched'
     }
-    const read = await this.#replication?.read(entry, into, index, 'a chunk is missing')
+    const read = await this.#replication?.read(
+      entry,
+      into,
+      index,
+      'a chunk is missing',
+      READ_TIMEOUT_MS,
+    )
     if (read?.ok) return 'fetched'
     return read?.error.kind === 'unavailable' ? 'failed' : 'nowhere'
   }

@@ -56,13 +56,15 @@ export class BlobReplication {
     into: Uint8Array,
     segmentIndex: number,
     reason: string,
+    timeoutMs?: number,
   ): Promise<Result<void, Corrupt | Unavailable>> {
     const { placement } = this.#options
     const { holders, others } = placement.sourcesOf(entry.digest)
     holders.sort((a, b) => this.#readOrder(a) - this.#readOrder(b))
     let unreachableCount = 0
     for (const from of [...holders, ...others]) {
-      const outcome = await this.peers.read(from, entry.digest, into, segmentIndex * SEGMENT_BYTES)
+      const position = segmentIndex * SEGMENT_BYTES
+      const outcome = await this.peers.read(from, entry.digest, into, position, timeoutMs)
       if (outcome === 'filled' && isIntact(into, entry, segmentIndex)) return ok(undefined)
       if (outcome !== 'unreached' || !holders.includes(from)) continue
       unreachableCount++

@@ -48,6 +48,7 @@ export class ChunkPeers {
       network,
       channel: CHUNK_CHANNEL,
       limits: { served: SERVED_MAX },
+      isBulk: true,
       serve: (from, request) => {
         const decoded = decodeRequest(request)
         return decoded && this.#serve(from, decoded)
@@ -117,14 +118,15 @@ export class ChunkPeers {
     digest: Digest,
     into: Uint8Array,
     position: number,
+    timeoutMs = READ_TIMEOUT_MS,
   ): Promise<'filled' | 'nothing' | 'unreached'> {
     const { length } = into
     const sendRead = () =>
       this.#calls.call(from, encodeRead({ digest, position, length }), {
-        timeoutMs: READ_TIMEOUT_MS,
+        timeoutMs,
         decode: (bytes) => decodeReadResponse(bytes, length),
       })
-    const response = await this.#reads.run(from, sendRead, READ_TIMEOUT_MS)
+    const response = await this.#reads.run(from, sendRead, timeoutMs)
     if (!response?.ok) return 'unreached'
     if (response.value === 'nothing') return 'nothing'
     into.set(response.value)
@@ -164,7 +166,7 @@ export class ChunkPeers {
   }
 
   /**
-   * Sends a request. While the send queue is full, retries for up to `STORE_TIMEOUT_MS`, or until
+   * Sends a request. While the send queue is full, retries for up to `QUEUE_FULL_MS_MAX`, or until
    * the transfer is stopped.
    */
   async #send(
@@ -172,7 +174,7 @@ export class ChunkPeers {
     request: Uint8Array | PreparedRequest,
     isStopped: () => boolean,
   ): Promise<Result<StoreResponse, CallFailure>> {
-    const deadlineMs = performance.now() + STORE_TIMEOUT_MS
+    const deadlineMs = performance.now() + QUEUE_FULL_MS_MAX
     for (;;) {
       const response = await this.#calls.call(to, request, {
         timeoutMs: STORE_TIMEOUT_MS,
@@ -314,6 +316,12 @@ const STORE_TIMEOUT_MS = 10_000
  * immediately.
  */
 const READ_TIMEOUT_MS = 3_000
+
+/**
+ * Longest wait for room in the send queue. At 4 Mbit/s, the segments of `TRANSFERS_MAX` transfers to
+ * each of three peers need 25 seconds.
+ */
+const QUEUE_FULL_MS_MAX = 30_000
 
 /**
  * Retry delay when the send queue is full. The connection sends a few hundred kilobytes in this

@@ -213,10 +213,10 @@ export class ChunkReceiver {
 const INCOMING_PER_PEER_MAX = 64
 
 /**
- * Idle timeout of a transfer. A sender pauses only for its disk, and its own response timeout is
- * shorter.
+ * Idle timeout of a transfer. On a slow link, a segment waits for those of all other transfers. A
+ * sender that gives up says so.
  */
-const IDLE_TIMEOUT_MS = 15_000
+const IDLE_TIMEOUT_MS = 60_000
 const CHECK_MS = 1_000
 
 /**

@@ -1,4 +1,5 @@
 import type { NodeId } from '../../../base/ids.ts'
+import { slowTransferMs } from '../../../base/slow-link.ts'
 import type { FetchRequest } from '../replica/index.ts'
 
 /**
@@ -13,12 +14,13 @@ import type { FetchRequest } from '../replica/index.ts'
 export class Pulls<Fetcher> {
   readonly #inFlightMax: number
   readonly #send: Send<Fetcher>
-  /**
-   * For each fetch that holds a slot, its current request number and that request's retry count.
-   */
-  readonly #inFlight = new Map<Fetcher, { readonly turn: number; readonly retries: number }>()
+  /** The current request of each fetch that holds a slot. */
+  readonly #inFlight = new Map<Fetcher, SentRequest>()
   /** Requests that are waiting for a slot, oldest first. */
   readonly #waiting = new Map<Fetcher, QueuedRequest>()
+  /** For each source, the last request that it has answered, and when its next page is overdue. */
+  readonly #deliveries = new Map<NodeId, { readonly order: number; readonly overdueMs: number }>()
+  #sentCount = 0
 
   constructor(inFlightMax: number, send: Send<Fetcher>) {
     this.#inFlightMax = inFlightMax
@@ -37,11 +39,31 @@ export class Pulls<Fetcher> {
       this.#sendNext()
       this.#waiting.set(fetcher, request)
     } else if (current !== undefined || this.#inFlight.size < this.#inFlightMax) {
-      this.#inFlight.set(fetcher, { turn, retries })
-      this.#send(fetcher, request)
+      this.#dispatch(fetcher, request, retries)
     } else {
       this.#waiting.set(fetcher, request)
     }
+  }
+
+  /** Records that a page for the fetcher has arrived. */
+  received(fetcher: Fetcher, from: NodeId, sizeBytes: number, nowMs: number): void {
+    const last = this.#deliveries.get(from)
+    this.#deliveries.set(from, {
+      order: this.#inFlight.get(fetcher)?.order ?? last?.order ?? 0,
+      overdueMs: Math.max(last?.overdueMs ?? 0, nowMs + slowTransferMs(sizeBytes)),
+    })
+  }
+
+  /**
+   * Reports whether the fetcher's page is waiting behind large pages that are still arriving. On a
+   * slow link that takes many seconds, which must not count towards a retry.
+   */
+  isInLine(fetcher: Fetcher, nowMs: number): boolean {
+    const sent = this.#inFlight.get(fetcher)
+    const source = (sent ?? this.#waiting.get(fetcher))?.to
+    const delivery = source && this.#deliveries.get(source)
+    if (!delivery || nowMs >= delivery.overdueMs) return false
+    return sent === undefined || sent.order > delivery.order
   }
 
   /** Reports whether the fetcher holds a slot or is waiting for one. */
@@ -61,7 +83,13 @@ export class Pulls<Fetcher> {
     if (next === undefined) return
     const [fetcher, request] = next
     this.#waiting.delete(fetcher)
-    this.#inFlight.set(fetcher, { turn: request.pull.turn, retries: 0 })
+    this.#dispatch(fetcher, request, 0)
+  }
+
+  #dispatch(fetcher: Fetcher, request: QueuedRequest, retries: number): void {
+    const first = retries > 0 ? this.#inFlight.get(fetcher) : undefined
+    const order = first?.order ?? ++this.#sentCount
+    this.#inFlight.set(fetcher, { to: request.to, turn: request.pull.turn, retries, order })
     this.#send(fetcher, request)
   }
 }
@@ -81,6 +109,14 @@ export type QueuedRequest = {
   readonly to: NodeId
   readonly pull: FetchRequest
   readonly isUrgent: boolean
+}
+
+/** `order` counts the requests of all fetches, without their retries. */
+type SentRequest = {
+  readonly to: NodeId
+  readonly turn: number
+  readonly retries: number
+  readonly order: number
 }
 
 type Send<Fetcher> = (fetcher: Fetcher, request: QueuedRequest) => void

@@ -15,7 +15,14 @@ import type {
   ReplicaEffect,
   ReplicaInput,
 } from '../replica/index.ts'
-import { isForDisk, Replica, type ReplicaMessage, readsBeforeChanging } from '../replica/index.ts'
+import {
+  isFetchRequest,
+  isForDisk,
+  isPage,
+  Replica,
+  type ReplicaMessage,
+  readsBeforeChanging,
+} from '../replica/index.ts'
 import { type AppliedListener, appliedEntries } from './applied.ts'
 import { type ClientResult, Clients, type ReadOutcome, type WriteOutcome } from './clients.ts'
 import type { HostedReplica, QueuedCommit } from './hosted.ts'
@@ -29,6 +36,7 @@ import { decodeParcel } from './replica-codec.ts'
 import { HealthCounts, type ReplicaHealth } from './replica-health.ts'
 import { ReplicaSender } from './replica-sender.ts'
 import { Scans } from './scans.driver.ts'
+import { SentPages } from './sent-pages.ts'
 import { hasRecord, StoredHistories } from './stored-history.driver.ts'
 import { Ticker } from './ticker.driver.ts'
 
@@ -60,6 +68,7 @@ export class ReplicaHost {
   readonly #pulls = new Pulls<HostedReplica>(PULLS_MAX, ({ partition }, { to, pull }) =>
     this.#sender.send(to, partition, pull),
   )
+  readonly #sentPages = new SentPages()
   readonly #scans: Scans
   readonly #appliedListeners: AppliedListener[] = []
   readonly #ownWriteListeners: AppliedListener[] = []
@@ -82,7 +91,7 @@ export class ReplicaHost {
       refused: (items) => this.#reportRejectedCommits(items),
       failed: (error) => this.#stop(error),
     })
-    this.#ticker = new Ticker((hosted) => this.#step(hosted, { kind: 'tick' }), options.tickMs)
+    this.#ticker = new Ticker((hosted) => this.#tick(hosted), options.tickMs)
     this.#scans = new Scans(options, {
       isStopped: () => this.#refusal !== undefined,
       step: (hosted, input) => this.#step(hosted, input),
@@ -278,7 +287,12 @@ export class ReplicaHost {
     this.#placements.reportProgress(hosted.partition, isCurrent)
   }
 
+  #tick(hosted: HostedReplica): void {
+    if (!this.#pulls.isInLine(hosted, performance.now())) this.#step(hosted, { kind: 'tick' })
+  }
+
   #handlePeerConnected(peer: NodeId): void {
+    this.#sentPages.forget(peer)
     for (const hosted of this.#hosted) {
       if (hosted?.placement === undefined || !followsPartition(hosted.placement, peer)) continue
       this.#step(hosted, { kind: 'reached', peer })
@@ -294,9 +308,13 @@ export class ReplicaHost {
     const hosted = this.#hosted[partition]
     if (hosted === undefined) {
       this.#openings.bufferMessage(partition, { from, message }).catch((error) => this.#stop(error))
-    } else {
-      this.#deliver(hosted, from, message)
+      return true
     }
+    if (isPage(message)) this.#pulls.received(hosted, from, payload.length, performance.now())
+    const isRepeat =
+      isFetchRequest(message) &&
+      this.#sentPages.isAnswered(from, partition, message, performance.now())
+    if (!isRepeat) this.#deliver(hosted, from, message)
     return true
   }
 
@@ -378,13 +396,16 @@ export class ReplicaHost {
 
   #send(hosted: HostedReplica, to: NodeId, message: ReplicaMessage): void {
     this.#counts.countMessage(message)
-    if (message.kind === 'pull' || message.kind === 'compare') {
+    if (isFetchRequest(message)) {
       this.#setCurrent(hosted, false)
       this.#pulls.submit(hosted, { to, pull: message, isUrgent: hosted.role === 'taking-over' })
       return
     }
     if (message.kind === 'appended') this.#setCurrent(hosted, true)
-    this.#sender.send(to, hosted.partition, message)
+    const sizeBytes = this.#sender.send(to, hosted.partition, message)
+    if (!isPage(message) || sizeBytes === 0) return
+    const page = { turn: message.turn, sizeBytes, sentMs: performance.now() }
+    this.#sentPages.add(to, hosted.partition, page)
   }
 
   #handleCommitted({ hosted, operations, token, version, isOwn }: QueuedCommit): void {

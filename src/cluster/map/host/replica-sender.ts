@@ -13,13 +13,17 @@ export class ReplicaSender {
     this.#network = network
   }
 
-  /** Sends a message on a best-effort basis. The replica resends messages that get lost. */
-  send(to: NodeId, partition: PartitionId, message: ReplicaMessage): void {
-    if (!this.#network?.isConnected(to)) return
+  /**
+   * Sends a message on a best-effort basis, and returns the number of bytes sent. The replica
+   * resends messages that get lost.
+   */
+  send(to: NodeId, partition: PartitionId, message: ReplicaMessage): number {
+    if (!this.#network?.isConnected(to)) return 0
     // Encode a message only once when it is sent to several replicas.
     if (this.#last?.message !== message) {
       this.#last = { message, payload: encodeParcel({ partition, message }) }
     }
-    this.#network.send(to, REPLICA_CHANNEL, this.#last.payload)
+    const { payload } = this.#last
+    return this.#network.send(to, REPLICA_CHANNEL, payload) ? payload.length : 0
   }
 }

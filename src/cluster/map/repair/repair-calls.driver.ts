@@ -8,6 +8,7 @@
 import { Packr } from 'msgpackr'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
+import { slowTransferMs } from '../../../base/slow-link.ts'
 import type { Engine } from '../../../storage/index.ts'
 import { Calls } from '../../wire/calls.driver.ts'
 import {
@@ -51,7 +52,7 @@ export type RepairCallsOptions = {
   readonly hasLocalReplica: (partition: PartitionId) => boolean
 }
 
-/** Call timeout. A response needs one window scan, on a disk that may be busy. */
+/** Call timeout, apart from the transfer of a page. A response needs a scan of a busy disk. */
 const TIMEOUT_MS = 3_000
 
 /** Maximum number of open calls per peer. Each call holds a window in the peer's memory. */
@@ -68,6 +69,7 @@ export class RepairCalls {
       network: options.network,
       channel: REPAIR_CHANNEL,
       limits: { pending: CALLS_MAX, served: CALLS_MAX },
+      isBulk: true,
       serve: (_from, bytes) => {
         const call = decode(CALL, bytes)
         return call && this.#respond(call)
@@ -101,7 +103,7 @@ export class RepairCalls {
 
   async #call<T>(peer: NodeId, call: RepairCall, responseField: Field<T>): Promise<T | undefined> {
     const options = {
-      timeoutMs: TIMEOUT_MS,
+      timeoutMs: TIMEOUT_MS + (call.keys.length > 1 ? slowTransferMs(BOUNDS.pageBytes) : 0),
       decode: (bytes: Uint8Array) => decode(responseField, bytes),
     }
     const outcome = await this.#calls.call(peer, packr.pack(CALL.pack(call)), options)

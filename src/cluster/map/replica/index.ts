@@ -25,7 +25,9 @@ export {
   type Appended,
   type AppendedWrite,
   type FetchRequest,
+  isFetchRequest,
   isForDisk,
+  isPage,
   type RecordPage,
   type ReplicaMessage,
 } from './message.ts'

@@ -148,3 +148,12 @@ export function isForDisk(message: ReplicaMessage): boolean {
   if (kind === 'append') return message.write !== undefined
   return kind === 'records' || kind === 'entries'
 }
+
+export function isFetchRequest(message: ReplicaMessage): message is FetchRequest {
+  return message.kind === 'pull' || message.kind === 'compare'
+}
+
+export function isPage(message: ReplicaMessage): message is Page {
+  const { kind } = message
+  return kind === 'records' || kind === 'entries' || kind === 'differences'
+}

@@ -423,7 +423,7 @@ export class Replica {
     const fetchStalledTicks = this.#copy.tick()
     const takeover = this.#takeover
     if (takeover === undefined) return
-    if (fetchStalledTicks >= FETCH_RETRIES_MAX * repeatTicks) {
+    if (fetchStalledTicks >= takeover.fetchRetriesMax * repeatTicks) {
       this.#copy.abandonFetch()
       takeover.restart()
     }
@@ -449,8 +449,5 @@ export class Replica {
     return this.#placement?.epoch
   }
 }
-
-/** Number of retries after which a takeover abandons its fetch and chooses a source again. */
-const FETCH_RETRIES_MAX = 4
 
 type RequestKind = 'append' | 'seal' | 'confirm' | 'pull' | 'compare'

@@ -23,6 +23,8 @@ export class Takeover {
   readonly #responses = new Map<NodeId, Sealed>()
   /** Ticks since the takeover began. */
   age = 0
+  /** Retries after which a fetch is abandoned, and the source is chosen again. */
+  fetchRetriesMax = FETCH_RETRIES_FIRST
 
   constructor(epoch: number, replicas: readonly NodeId[], quorums: Quorums) {
     this.epoch = epoch
@@ -42,8 +44,9 @@ export class Takeover {
     )
   }
 
-  /** Discards all responses, so that the choice starts over. */
+  /** Discards all responses, so that the choice starts over. The link may just be slow. */
   restart(): void {
+    this.fetchRetriesMax = Math.min(2 * this.fetchRetriesMax, FETCH_RETRIES_MAX)
     this.#responses.clear()
     this.age = 0
   }
@@ -90,6 +93,10 @@ export class Takeover {
     return best
   }
 }
+
+/** Two seconds at first, and at most 16, in which the largest page crosses a link of 4 Mbit/s. */
+const FETCH_RETRIES_FIRST = 4
+const FETCH_RETRIES_MAX = 32
 
 /** A history to adopt, and the replica that has it. */
 export type Adoption = { readonly from: NodeId; readonly history: readonly Run[] }
