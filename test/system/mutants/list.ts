@@ -231,8 +231,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R4: repeat no ballots',
     RABIA,
-    'if (ballots) this.#out.send(peers, ballots)',
-    'if (ballots && peers.length < 0) this.#out.send(peers, ballots)',
+    'if (ballots) this.#out.send(',
+    'if (ballots && peers.length < 0) this.#out.send(',
   ),
   mutant(
     'forget R5: do not help with decided slots',
