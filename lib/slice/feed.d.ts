@@ -129,6 +129,8 @@ export type LinkReport = {
   readonly address: string
   /** The reason why the process is unreachable, in up to 300 characters. */
   readonly failure?: string | undefined
+  /** The node through which connections go while the link fails. */
+  readonly through?: string | undefined
 }
 
 /** The node's certificates and keys, in PEM format. */

@@ -11,8 +11,10 @@ import {
   offerKeys,
   PEER_HELLO,
   refuse,
+  TUNNEL_HELLO,
 } from './service-peers.js'
 import { readStart, withSocketTimeout } from './service-socket.js'
+import { Relay } from './service-tunnel.js'
 
 /** @import { Socket } from 'node:net' */
 /** @import { MaybeTlsSocket } from './internal.js' */
@@ -23,6 +25,8 @@ import { readStart, withSocketTimeout } from './service-socket.js'
  * earlier.
  */
 const ECHO_IDLE_MS = 30_000
+
+const LINK_HELLOS = [PEER_HELLO, ECHO_HELLO, TUNNEL_HELLO]
 
 export class PeerAcceptor {
   #boot
@@ -41,6 +45,7 @@ export class PeerAcceptor {
    * @type {import('node:tls').Server | undefined}
    */
   #keyServer
+  #relay = new Relay()
 
   /**
    * @param {string} boot
@@ -54,6 +59,7 @@ export class PeerAcceptor {
   /** @param {ListenerView} view */
   use(view) {
     this.#view = view
+    this.#relay.use(view)
     if (!allowsClear(view)) for (const socket of this.#unencrypted) socket.destroy()
   }
 
@@ -61,7 +67,7 @@ export class PeerAcceptor {
   get hellos() {
     const { peerSecret, isAlone, links } = this.#view
     if (!this.#options.acceptPeer || isAlone || peerSecret === undefined) return []
-    return links === undefined ? [PEER_HELLO] : [PEER_HELLO, ECHO_HELLO, KEY_HELLO]
+    return links === undefined ? [PEER_HELLO] : [...LINK_HELLOS, KEY_HELLO]
   }
 
   /**
@@ -97,25 +103,27 @@ export class PeerAcceptor {
   /** @param {Socket} socket */
   async #acceptSecure(socket) {
     socket.on('error', () => {})
-    const reading = readHello(socket, [PEER_HELLO, ECHO_HELLO])
+    const reading = readHello(socket, LINK_HELLOS)
     const { hello } = await withSocketTimeout(HANDSHAKE_TIMEOUT_MS, socket, reading)
     if (hello === undefined) socket.destroy()
     else await this.#authenticate(socket, hello, { isBound: true })
   }
 
   /**
-   * Authenticates a peer, then passes its socket to the service or echoes its heartbeats.
+   * Authenticates a peer, then passes its socket to the service, relays it or echoes its heartbeats.
    * @param {Socket} socket
    * @param {Buffer} hello
    * @param {{ isBound: boolean }} options `isBound` is true if TLS has authenticated the peer, so
    * that the proofs are bound to the TLS session.
    */
   async #authenticate(socket, hello, { isBound }) {
-    if (!isBound && this.#requiresTls()) return this.#rejectWrongEncryption(socket)
+    const requiresTls = hello === TUNNEL_HELLO || this.#requiresTls()
+    if (!isBound && requiresTls) return this.#rejectWrongEncryption(socket)
     const credentials = {
       secret: /** @type {string} */ (this.#view.peerSecret),
       boot: this.#boot,
       isBound,
+      isRelay: this.#relay.hasTargets,
     }
     const challenge = challengeCaller(socket, credentials)
     const isAuthenticated = await withSocketTimeout(HANDSHAKE_TIMEOUT_MS, socket, challenge)
@@ -123,6 +131,7 @@ export class PeerAcceptor {
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
     if (!isBound) trackUntilClosed(this.#unencrypted, socket)
     if (hello === PEER_HELLO) return this.#options.acceptPeer?.(socket)
+    if (hello === TUNNEL_HELLO) return this.#relay.accept(socket).catch(() => socket.destroy())
     trackUntilClosed(this.#echoSockets, socket)
     socket.setTimeout(ECHO_IDLE_MS, () => socket.destroy())
     socket.pipe(socket)

@@ -1,5 +1,5 @@
 /**
- * The link to the process on one other node: its data connections, plus one for heartbeats. Time is
+ * One path to the process on another node: its data connections, plus one for heartbeats. Time is
  * counted in ticks, so that a stall of this process is not mistaken for a peer failure.
  */
 import { reasonOf } from './service-peers.js'
@@ -19,6 +19,10 @@ const FAILING_TICKS = 5
  * block the cache service.
  */
 const DEADLINE_TICKS = 15
+
+/** A connection's share of a slow link, and the longest that a request is given to cross it. */
+const SLOW_BYTES_PER_TICK = 100_000
+const SEND_TICKS_MAX = 60
 
 /** Tolerance for a connection whose last bytes arrived after the last heartbeat response. */
 const SLACK_TICKS = 2
@@ -61,10 +65,35 @@ export class Link {
    */
   #connectError
   #failedTicks = 0
+  #isProbed
+  /** Whether the process there has offered to relay connections. */
+  isRelay = false
 
-  /** @param {string} address */
-  constructor(address) {
+  /**
+   * @param {string} address
+   * @param {{ isProbed?: boolean }} [options]
+   */
+  constructor(address, { isProbed = true } = {}) {
     this.address = address
+    this.#isProbed = isProbed
+  }
+
+  /** Reports whether the recent heartbeats were answered, and the last connection attempt too. */
+  get isResponding() {
+    return this.#hasResponded && this.#silentTicks <= SLACK_TICKS && !this.hasConnectError
+  }
+
+  get hasConnectError() {
+    return this.#connectError !== undefined
+  }
+
+  get hasConnections() {
+    return this.#connections.size > 0
+  }
+
+  /** @param {Socket} socket */
+  has(socket) {
+    return this.#connections.has(socket)
   }
 
   /** Returns `{ failure }` for a failing link, `{}` for a healthy link, or undefined if unknown. */
@@ -84,7 +113,7 @@ export class Link {
    */
   watch(socket, answersRegularly) {
     if (socket.destroyed) return
-    this.#connections.set(socket, { answersRegularly, bytesRead: 0, quietTicks: 0 })
+    this.#connections.set(socket, { answersRegularly, bytesRead: 0, quietTicks: 0, sendTicks: 0 })
     socket.on('close', () => this.#connections.delete(socket))
   }
 
@@ -97,6 +126,14 @@ export class Link {
     if (this.connectEcho === undefined) this.stopHeartbeats()
     else this.#tickHeartbeat()
     this.#closeSilent()
+  }
+
+  /** Closes the connections of a link that fails by silence, except those that still get data. */
+  closeIfSilent() {
+    if (this.#silentTicks <= FAILING_TICKS) return
+    for (const [socket, { quietTicks }] of this.#connections) {
+      if (quietTicks >= FAILING_TICKS - SLACK_TICKS) this.#timeOut(socket)
+    }
   }
 
   /** Stops the heartbeats, and resets the link's health state. */
@@ -124,7 +161,7 @@ export class Link {
       if (this.#unansweredTicks >= DEADLINE_TICKS - 1) this.#echo?.destroy()
     }
     this.#ticksUntilProbe--
-    const isDue = this.#ticksUntilProbe <= 0 || !this.#hasEcho
+    const isDue = (this.#isProbed && this.#ticksUntilProbe <= 0) || !this.#hasEcho
     if (isDue && this.#attempt === undefined) void this.#connect()
   }
 
@@ -143,7 +180,9 @@ export class Link {
     const attempt = new AbortController()
     this.#attempt = attempt
     try {
-      const { socket } = await /** @type {ConnectEcho} */ (this.connectEcho)(attempt.signal)
+      const connectEcho = /** @type {ConnectEcho} */ (this.connectEcho)
+      const { socket, isRelay } = await connectEcho(attempt.signal)
+      this.isRelay = isRelay
       this.#connectError = undefined
       this.#failedTicks = 0
       this.#ticksUntilProbe = PROBE_TICKS
@@ -183,8 +222,15 @@ export class Link {
       watched.quietTicks = socket.bytesRead === watched.bytesRead ? watched.quietTicks + 1 : 0
       watched.bytesRead = socket.bytesRead
       const mayTimeOut = isLinkSilent || watched.answersRegularly
-      if (mayTimeOut && watched.quietTicks >= quietTicksMax)
-        socket.destroy(new Error(`the peer at ${this.address} stopped responding`))
+      // The peer cannot answer before it has the whole request, which takes long on a slow link.
+      if (watched.quietTicks <= 1) watched.sendTicks = socket.writableLength / SLOW_BYTES_PER_TICK
+      const extraTicks = isLinkSilent ? 0 : Math.min(watched.sendTicks, SEND_TICKS_MAX)
+      if (mayTimeOut && watched.quietTicks >= quietTicksMax + extraTicks) this.#timeOut(socket)
     }
+  }
+
+  /** @param {Socket} socket */
+  #timeOut(socket) {
+    socket.destroy(new Error(`the peer at ${this.address} stopped responding`))
   }
 }

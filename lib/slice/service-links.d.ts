@@ -8,8 +8,9 @@ import type { PeerConnection } from './service-types.js';
 /**
  * The links to this service's processes on other nodes, at the addresses in their statuses. Each
  * link sends a heartbeat every second. After five seconds without a response, the cluster status
- * reports the link. After 15 seconds, its silent connections are closed, so that their users
- * reconnect. The descriptor needs a `[links]` table.
+ * reports the link, and new connections go through a third node that reaches both. After 15 seconds
+ * at most, silent connections are closed, so that their users reconnect. The descriptor needs a
+ * `[links]` table.
  */
 export declare class PeerLinks {
     /** @param {LinksOptions} [options] */
@@ -22,12 +23,19 @@ export declare class PeerLinks {
      */
     use(view: LinksView): void;
     /**
-     * Connects like `connectToPeer`, and watches the connection for silence.
+     * Connects like `connectToPeer`, through a third node if the link fails, and watches the
+     * connection for silence.
      * @param {PeerAddress} peer
      * @param {ConnectOptions} [options]
      * @returns {Promise<PeerConnection>}
      */
     connect(peer: PeerAddress, options?: ConnectOptions): Promise<PeerConnection>;
+    /**
+     * Reports whether the connection goes through a third node that is no longer needed. It is closed
+     * within a minute, so a pool should replace it between two requests.
+     * @param {import('node:net').Socket} socket
+     */
+    isDraining(socket: import('node:net').Socket): boolean;
     /** Stops the heartbeats and the reports. Connections stay open. */
     close(): void;
 }

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import type { NodeTls, ServiceView } from './feed.js';
-import type { PeerView } from './internal.js';
+import type { AttemptOptions, PeerView } from './internal.js';
 import type { PreSharedKey } from './pre-shared-key-types.js';
 import type { ConnectOptions, LinksOptions, PeerAddress } from './service-types.js';
 import type { PeerConnection } from './service-types.js';
@@ -23,6 +23,8 @@ export declare const KEY_HELLO: Buffer<ArrayBuffer>;
 export declare const PEER_HELLO: Buffer<ArrayBuffer>;
 /** The first message of a heartbeat connection, on which the listener echoes everything. */
 export declare const ECHO_HELLO: Buffer<ArrayBuffer>;
+/** The first message of a connection that the listener relays to another peer. */
+export declare const TUNNEL_HELLO: Buffer<ArrayBuffer>;
 /** Handshake timeout, which allows many round trips over a slow link. */
 export declare const HANDSHAKE_TIMEOUT_MS = 10000;
 /** Idle time before TCP keep-alive probes, which keep firewalls from dropping the connection. */
@@ -65,12 +67,12 @@ export declare function connectWithFallback(view: PeerView, peer: PeerAddress, o
  * unencrypted.
  * @param {PeerView} view
  * @param {PeerAddress} peer
- * @param {ConnectOptions & { hello?: Buffer }} options
- * @returns {Promise<PeerConnection>}
+ * @param {AttemptOptions} options
+ * @returns {Promise<PeerConnection & { isRelay: boolean }>}
  */
-export declare function connectOnce({ peerSecret, tls, links }: PeerView, peer: PeerAddress, options: ConnectOptions & {
-    hello?: Buffer;
-}): Promise<PeerConnection>;
+export declare function connectOnce({ peerSecret, tls, links }: PeerView, peer: PeerAddress, options: AttemptOptions): Promise<PeerConnection & {
+    isRelay: boolean;
+}>;
 /**
  * Returns a short reason for an error. OpenSSL errors have a `reason`, and errors from connecting
  * to several addresses have only a `code`.
@@ -78,22 +80,37 @@ export declare function connectOnce({ peerSecret, tls, links }: PeerView, peer: 
  */
 export declare function reasonOf(error: unknown): string | undefined;
 /**
+ * @param {string} address
+ * @param {NodeTls['cluster']} [cluster]
+ * @returns {Socket}
+ */
+export declare function dial(address: string, cluster?: NodeTls['cluster']): Socket;
+/**
  * Sends the listener's response to `KEY_HELLO`.
  * @param {Socket} socket
  * @param {readonly PreSharedKey[]} keys
  */
 export declare function offerKeys(socket: Socket, keys: readonly PreSharedKey[]): void;
 /**
+ * Returns the length of the reply at the start of `bytes`: undefined if it is incomplete, and 0 if
+ * the bytes cannot be a reply.
+ * @param {Buffer} bytes
+ */
+export declare function replyLength(bytes: Buffer): number | undefined;
+/** @param {Buffer} bytes */
+export declare function parseReply(bytes: Buffer): RegExpExecArray | null;
+/**
  * Runs the listener's side of the authentication, after the hello. `isBound` means that the caller
  * presented a certificate or key of the cluster. Resolves with false if it rejected the caller and
  * closed the socket.
  * @param {Socket} socket
- * @param {{ secret: string, boot: string, isBound: boolean }} listener
+ * @param {{ secret: string, boot: string, isBound: boolean, isRelay: boolean }} listener
  */
-export declare function challengeCaller(socket: Socket, { secret, boot, isBound }: {
+export declare function challengeCaller(socket: Socket, { secret, boot, isBound, isRelay }: {
     secret: string;
     boot: string;
     isBound: boolean;
+    isRelay: boolean;
 }): Promise<boolean>;
 /**
  * Sends an error and closes the socket. Returns false, as the result of the failed handshake.
@@ -101,3 +118,8 @@ export declare function challengeCaller(socket: Socket, { secret, boot, isBound 
  * @param {string} reason
  */
 export declare function refuse(socket: Socket, reason: string): boolean;
+/**
+ * Encodes ASCII text as a RESP bulk string.
+ * @param {string} text
+ */
+export declare function bulk(text: string): string;

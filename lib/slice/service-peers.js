@@ -8,10 +8,11 @@
  * and continues over TLS with one of these keys. Both sides then prove that they know the service's
  * secret:
  *
- *     caller    aether.peer, or aether.echo for heartbeats
+ *     caller    aether.peer, aether.echo for heartbeats, or aether.tunnel
  *     listener  challenge: its boot and a nonce, in hex
  *     caller    aether.peer  HMAC(secret, challenge + binding)
- *     listener  its boot; over TLS also HMAC(secret, "server " + binding)
+ *     listener  its boot; over TLS also HMAC(secret, "server " + binding), and "relays" if
+ *               it accepts tunnels
  *
  * A service whose descriptor has no `[links]` may run the second part unencrypted.
  */
@@ -25,7 +26,7 @@ import { readStart } from './service-socket.js'
 /** @import { Socket } from 'node:net' */
 /** @import { SecureContext, TLSSocket } from 'node:tls' */
 /** @import { NodeTls, ServiceView } from './feed.js' */
-/** @import { MaybeTlsSocket, PeerView } from './internal.js' */
+/** @import { AttemptOptions, MaybeTlsSocket, PeerView } from './internal.js' */
 /** @import { PreSharedKey } from './pre-shared-key-types.js' */
 /** @import { ConnectOptions, LinksOptions, PeerAddress } from './service-types.js' */
 /** @import { PeerConnection } from './service-types.js' */
@@ -50,6 +51,9 @@ export const PEER_HELLO = Buffer.from(`*1\r\n${bulk('aether.peer')}`)
 
 /** The first message of a heartbeat connection, on which the listener echoes everything. */
 export const ECHO_HELLO = Buffer.from(`*1\r\n${bulk('aether.echo')}`)
+
+/** The first message of a connection that the listener relays to another peer. */
+export const TUNNEL_HELLO = Buffer.from(`*1\r\n${bulk('aether.tunnel')}`)
 
 /** Handshake timeout, which allows many round trips over a slow link. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000
@@ -137,13 +141,14 @@ export async function connectWithFallback(view, peer, options) {
  * unencrypted.
  * @param {PeerView} view
  * @param {PeerAddress} peer
- * @param {ConnectOptions & { hello?: Buffer }} options
- * @returns {Promise<PeerConnection>}
+ * @param {AttemptOptions} options
+ * @returns {Promise<PeerConnection & { isRelay: boolean }>}
  */
 export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   const { signal, hello = PEER_HELLO, connectTimeoutMs = HANDSHAKE_TIMEOUT_MS } = options
+  const { through } = options
   signal?.throwIfAborted()
-  let socket = dial(peer.address, tls?.cluster)
+  let socket = through?.socket ?? dial(peer.address, tls?.cluster)
   /** @param {string} reason */
   const fail = (reason) => socket.destroy(new Error(reason))
   const abort = () => fail('the connection attempt was aborted')
@@ -154,13 +159,18 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   const handshakeTimer = setTimeout(timeOut, HANDSHAKE_TIMEOUT_MS).unref()
   signal?.addEventListener('abort', abort)
   try {
+    if (through !== undefined) {
+      await exchange(socket, bulk(through.node))
+      if (tls?.cluster)
+        socket = connectTls({ socket, ...trustOf(tls.cluster) }).on('error', () => {})
+    }
     if (tls?.cluster === undefined && links !== undefined) {
       const key = await agreeOnKey(socket, links.keys)
       socket = connectTls({ socket, ...preSharedClientOptions(key) }).on('error', () => {})
       await once(socket, 'secureConnect')
     }
-    const boot = await proveToListener(socket, hello, /** @type {string} */ (peerSecret), peer.boot)
-    return { socket, boot }
+    const secret = /** @type {string} */ (peerSecret)
+    return { socket, ...(await proveToListener(socket, hello, secret, peer.boot)) }
   } catch (thrown) {
     const cause = socket.errored ?? thrown
     socket.destroy()
@@ -186,22 +196,27 @@ export function reasonOf(error) {
 
 /**
  * @param {string} address
- * @param {NodeTls['cluster']} cluster
+ * @param {NodeTls['cluster']} [cluster]
  * @returns {Socket}
  */
-function dial(address, cluster) {
+export function dial(address, cluster) {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
   const port = Number(address.slice(colon + 1))
-  // Accept any certificate from the cluster's CA. The handshake then identifies the peer.
-  const trust = { servername: PEER_SERVER_NAME, checkServerIdentity: () => undefined }
-  const socket = cluster
-    ? connectTls({ host, port, secureContext: clusterContextOf(cluster), ...trust })
-    : connect({ host, port })
+  const socket = cluster ? connectTls({ host, port, ...trustOf(cluster) }) : connect({ host, port })
   return socket
     .setNoDelay(true)
     .setKeepAlive(true, KEEP_ALIVE_MS)
     .on('error', () => {})
+}
+
+/**
+ * Accepts any certificate from the cluster's CA. The handshake then identifies the peer.
+ * @param {NonNullable<NodeTls['cluster']>} cluster
+ */
+function trustOf(cluster) {
+  const secureContext = clusterContextOf(cluster)
+  return { secureContext, servername: PEER_SERVER_NAME, checkServerIdentity: () => undefined }
 }
 
 /**
@@ -229,7 +244,7 @@ export function offerKeys(socket, keys) {
 }
 
 /**
- * Runs the caller's side of the authentication. Resolves with the listener's boot.
+ * Runs the caller's side of the authentication. Resolves with what the listener says of itself.
  * @param {MaybeTlsSocket} socket
  * @param {Buffer} hello
  * @param {string} secret
@@ -243,11 +258,11 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   }
   const binding = socket.authorized ? channelBindingOf(socket) : ''
   const response = await exchange(socket, proofRequest(secret, challenge + binding))
-  const [boot = '', proof] = response.split(' ')
+  const [boot = '', proof, offer] = response.split(' ')
   if (socket.encrypted && proof !== listenerProof(secret, binding)) {
     throw new Error('peer authentication failed: shared secret mismatch')
   }
-  return boot
+  return { boot, isRelay: offer === 'relays' }
 }
 
 /**
@@ -271,7 +286,7 @@ async function exchange(socket, request) {
  * the bytes cannot be a reply.
  * @param {Buffer} bytes
  */
-function replyLength(bytes) {
+export function replyLength(bytes) {
   const reply = parseReply(bytes)
   if (reply !== null) return reply[0].length
   const startsLikeReply = /[$-]/.test(bytes.toString('latin1', 0, 1))
@@ -279,7 +294,7 @@ function replyLength(bytes) {
 }
 
 /** @param {Buffer} bytes */
-function parseReply(bytes) {
+export function parseReply(bytes) {
   return REPLY.exec(bytes.toString('latin1', 0, REPLY_BYTES_MAX))
 }
 
@@ -288,9 +303,9 @@ function parseReply(bytes) {
  * presented a certificate or key of the cluster. Resolves with false if it rejected the caller and
  * closed the socket.
  * @param {Socket} socket
- * @param {{ secret: string, boot: string, isBound: boolean }} listener
+ * @param {{ secret: string, boot: string, isBound: boolean, isRelay: boolean }} listener
  */
-export async function challengeCaller(socket, { secret, boot, isBound }) {
+export async function challengeCaller(socket, { secret, boot, isBound, isRelay }) {
   const binding = isBound ? channelBindingOf(socket) : ''
   const challenge = boot + randomBytes(16).toString('hex')
   const expected = Buffer.from(proofRequest(secret, challenge + binding))
@@ -300,7 +315,8 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   if (received === undefined || !timingSafeEqual(received.subarray(0, length), expected)) {
     return refuse(socket, 'WRONGPASS invalid service secret')
   }
-  const response = binding === '' ? boot : `${boot} ${listenerProof(secret, binding)}`
+  const offer = isRelay ? ' relays' : ''
+  const response = binding === '' ? boot : `${boot} ${listenerProof(secret, binding)}${offer}`
   socket.write(bulk(response))
   return true
 }
@@ -354,6 +370,6 @@ function hmac(secret, text) {
  * Encodes ASCII text as a RESP bulk string.
  * @param {string} text
  */
-function bulk(text) {
+export function bulk(text) {
   return `$${text.length}\r\n${text}\r\n`
 }

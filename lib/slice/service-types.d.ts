@@ -6,7 +6,9 @@ import type { Socket } from 'node:net'
 import type { Feed, ServiceView } from './feed.js'
 import type { Log } from './index-types.js'
 
-export type ListenerView = Partial<Pick<ServiceView, 'tls' | 'peerSecret' | 'links' | 'isAlone'>>
+export type ListenerView = Partial<
+  Pick<ServiceView, 'self' | 'members' | 'tls' | 'peerSecret' | 'links' | 'isAlone'>
+>
 
 export type ListenerOptions = {
   /**

@@ -1,5 +1,6 @@
 /** Requests to the messaging processes of other nodes, sent over HTTP on the client port. */
 import { Agent, type ClientRequestArgs, type IncomingMessage, request } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { callbackify } from 'node:util'
@@ -35,6 +36,9 @@ export class Peers {
       callbackify(connect)(done)
       return undefined
     }
+    const keepSocketAlive = this.#agent.keepSocketAlive.bind(this.#agent)
+    this.#agent.keepSocketAlive = (socket) =>
+      !links.isDraining(socket as Socket) && keepSocketAlive(socket)
   }
 
   use(view: ServiceView): void {

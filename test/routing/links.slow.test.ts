@@ -1,6 +1,7 @@
-import { afterEach, expect, test } from 'vitest'
+import { setImmediate as turn } from 'node:timers/promises'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { relayTo } from '../support/fixture/link-relay.ts'
-import { ask, Place } from './place.ts'
+import { ask, LINKS, Place } from './place.ts'
 
 const place = new Place()
 afterEach(() => place.end())
@@ -45,6 +46,38 @@ test('requests, bodies and WebSockets cross between routers encrypted', async ()
   client.socket.write('the-password')
   await client.until('the-password')
   expect(relay.text()).not.toMatch(/password|shop|Aether-Hop/)
+})
+
+test('requests go through a third router while the link is cut, and return to it', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { near, far, relay } = await start()
+  const [third, detour] = [await place.router(), await relayTo(far.port)]
+  const member = (node, address) => ({ node, isUp: true, status: { address } })
+  const members = [member('far', relay.address), member('third', `127.0.0.1:${third.port}`)]
+  near.router.links.use({ ...LINKS, self: 'near', members })
+  third.router.links.use({ ...LINKS, self: 'third', members: [member('far', detour.address)] })
+  for (const { router } of [near, third]) onTestFinished(() => router.links.stopReports())
+  const passSeconds = async (seconds: number) => {
+    for (let turns = 0; turns < seconds * 300; turns++) {
+      if (turns % 300 === 0) vi.advanceTimersByTime(1_000)
+      await turn()
+    }
+  }
+  const pathOfRequest = async () => {
+    const before = detour.text().length
+    expect((await ask(near.port, '/shop/x')).status).toBe(200)
+    return detour.text().length > before ? 'detour' : 'direct'
+  }
+  await passSeconds(3)
+  expect(await pathOfRequest()).toBe('direct')
+  relay.forget()
+  relay.refuses = true
+  await passSeconds(20)
+  expect(await pathOfRequest()).toBe('detour')
+  relay.refuses = false
+  await passSeconds(20)
+  expect(await pathOfRequest()).toBe('direct')
 })
 
 test('the secret of the routers does not count in the clear', async () => {

@@ -136,6 +136,18 @@ test('on a link that works, only a connection that should answer is closed for s
   expect(await echo(patient)).toBe('the marker')
 })
 
+test('a connection that should answer gets the time that its large request needs', async () => {
+  const { connect, isUp } = await start()
+  await secondsUntil(isUp)
+  const socket = await connect({ answersRegularly: true })
+  // The request stays in the send buffer, as on a slow link.
+  socket.cork()
+  socket.write(Buffer.alloc(3_000_000))
+  const seconds = await secondsUntil(() => socket.destroyed)
+  expect(seconds).toBeGreaterThan(30)
+  expect(seconds).toBeLessThan(50)
+})
+
 test('a port that takes no new connections is reported, while the open ones work', async () => {
   const { relay, connect, report, isUp } = await start()
   const open = await connect()

@@ -107,6 +107,11 @@ export class Connection {
     return this.#isOpen && this.#upstreamRequest === undefined
   }
 
+  /** Returns the socket, unless the connection is a stream of a multiplexer. */
+  get socket(): Socket | undefined {
+    return this.#socket instanceof Socket ? this.#socket : undefined
+  }
+
   /** Returns the head of the latest response, once it has been sent to the client. */
   get head(): ResponseHead | undefined {
     return this.#proxyResponse?.head

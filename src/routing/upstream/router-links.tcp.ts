@@ -39,6 +39,11 @@ export class RouterLinks {
     return hasFailedQuickly ? attempt() : undefined
   }
 
+  /** Reports whether the socket goes through a third router, and should not be used again. */
+  isDraining(socket: Socket): boolean {
+    return this.#links.isDraining(socket)
+  }
+
   acceptUpgrade(socket: Socket): void {
     this.#listener.acceptUpgrade(socket)
   }

@@ -99,7 +99,11 @@ export class Upstream {
   }
 
   async #forwardToRouter(request: UpstreamRequest, links: RouterLinks): Promise<ForwardOutcome> {
-    const idle = this.#takeIdle()
+    let idle = this.#takeIdle()
+    while (idle?.socket && links.isDraining(idle.socket)) {
+      idle.close()
+      idle = this.#takeIdle()
+    }
     if (idle !== undefined) return idle.forward(request)
     const socket = await links.connect(this.name)
     // While connecting, the client may have disconnected or the route's deadline may have passed.

@@ -37,7 +37,14 @@ const Report = z.object({
   ),
   links: z.optional(
     z
-      .array(z.object({ node: Text, address: Text, failure: z.optional(Text) }))
+      .array(
+        z.object({
+          node: Text,
+          address: Text,
+          failure: z.optional(Text),
+          through: z.optional(Text),
+        }),
+      )
       .check(z.maxLength(NAMES_MAX)),
   ),
   jobs: z.optional(z.array(JobReport).check(z.maxLength(NAMES_MAX))),

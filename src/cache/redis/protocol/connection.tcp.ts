@@ -48,6 +48,11 @@ export class RedisConnection {
     else this.#attach(connect({ ...to, noDelay: true }))
   }
 
+  /** Undefined until the connection to a peer is established. */
+  get socket(): Socket | undefined {
+    return this.#socket
+  }
+
   /** Number of request bytes that are buffered and not yet sent. */
   get waitingBytes(): number {
     return this.#writer.size + (this.#socket?.writableLength ?? 0)

@@ -273,12 +273,13 @@ export class ClientConnection {
       client.fail('TRYAGAIN the cache is being moved to another node')
       return
     }
-    if (this.#forwarding !== undefined && this.#forwarding.key !== forwardingKey(place, client)) {
-      if (this.#forwarding.pendingCount > 0) {
+    const current = this.#forwarding
+    if (current && (current.isDraining || current.key !== forwardingKey(place, client))) {
+      if (current.pendingCount > 0) {
         this.#pause()
         return
       }
-      this.#forwarding.close()
+      current.close()
       this.#forwarding = undefined
     }
     if (this.#forwarding === undefined) {

@@ -73,6 +73,12 @@ export class ForwardingConnection {
     return this.#hasSessionState || this.#isSubscribed || this.#isWatching || this.#isInTransaction
   }
 
+  /** Whether the connection goes through a third node needlessly, and can be replaced. */
+  get isDraining(): boolean {
+    const { socket } = this.#connection
+    return socket !== undefined && this.#options.links.isDraining(socket) && !this.isBound
+  }
+
   /** Whether the relayed bytes end at a reply boundary. */
   get isBetween(): boolean {
     return this.#counter.isAtBoundary

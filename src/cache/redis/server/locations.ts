@@ -11,7 +11,7 @@ export type PeerAddress = { readonly address: string }
 
 /** The cluster of cache processes, as client and peer connections see it. */
 export type Locations = {
-  readonly links: Pick<PeerLinks, 'connect'>
+  readonly links: Pick<PeerLinks, 'connect' | 'isDraining'>
   /** The number of nodes in the cluster, including those that are down. */
   readonly nodeCount: number
   placeOf(cache: string): Location
