@@ -165,7 +165,8 @@ export function describeMemberUnreadiness(
 }
 
 /** Returns text such as `caching on a cannot reach b at b.example:18080`. */
-export function describeFailingLink({ service, from, to, address }: Link): string {
+export function describeFailingLink({ service, from, to, address, through }: Link): string {
   const source = service === undefined ? from : `${service} on ${from}`
-  return `${source} cannot reach ${to} at ${address}`
+  const detour = through === undefined ? '' : `, so its traffic goes through ${through}`
+  return `${source} cannot reach ${to} at ${address}${detour}`
 }

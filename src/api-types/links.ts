@@ -18,5 +18,7 @@ export const Link = z.object({
   /** For a failing link, the cause (`failure`) and the consequence (`effect`). */
   failure: z.optional(z.string()),
   effect: z.optional(z.string()),
+  /** For a failing link, the node that relays its traffic, if any. */
+  through: z.optional(z.string()),
 })
 export type Link = Infer<typeof Link>

@@ -16,6 +16,8 @@ export const FEATURES = {
   'stopping-host': 14,
   /** The peer request `recent-files`, and the hold in a file's record. */
   'take-back': 14,
+  /** The `Purpose` in a handshake, and `tunnels` in the vitals. */
+  tunnels: 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -260,7 +260,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ or $labels.service \"Aether\" }} on {{ $labels.from }} cannot reach {{ $labels.to }} at {{ $labels.address }}."
+          summary: "{{ or $labels.service \"Aether\" }} on {{ $labels.from }} cannot reach {{ $labels.to }} at {{ $labels.address }}{{ with $labels.through }}, so its traffic goes through {{ . }}{{ end }}."
           runbook_url: docs/operate/alerts.md#aetherlinkfailing
 
       - alert: AetherRequestsFailing

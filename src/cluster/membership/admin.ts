@@ -92,6 +92,8 @@ export type NodeLink = {
   readonly state: 'up' | 'failing' | 'unchecked'
   /** Human-readable reason why messages are not delivered. */
   readonly failure?: string
+  /** The member that relays the traffic of a failing link. */
+  readonly through?: NodeId
 }
 
 export type MemberStatus = {

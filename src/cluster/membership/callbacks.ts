@@ -5,6 +5,8 @@ export type TransportCallbacks = Pick<
   TransportOptions,
   | 'counts'
   | 'isSlow'
+  | 'relaysFor'
+  | 'onAccepted'
   | 'hello'
   | 'admit'
   | 'onMessage'

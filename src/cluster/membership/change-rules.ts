@@ -96,7 +96,8 @@ export function removalRefusal(
   if (member.role === 'learner') return undefined
   const remaining = votersOf(committed).filter((voter) => voter !== id)
   if (remaining.length === 0) return { kind: 'last-voter' }
-  const live = reachable(remaining, observed)
+  // A tunnel does not count, because the removed member may be its relay.
+  const live = reachable(remaining, observed).filter((voter) => !observed.isTunnelled?.(voter))
   if (live.length >= quorum(remaining.length)) return undefined
   return { kind: 'would-lose-quorum', reachable: live }
 }

@@ -13,6 +13,7 @@ import type { MemberState } from './member-health.ts'
  * - `relieved`: other nodes found the member down, leaving, slow or full, and reassigned its
  *   partitions. This node counts that as a failure of the member.
  * - `connected`: a connection to `peer` is established.
+ * - `accepted`: `peer` has connected to this node, directly or through `relay`.
  * - `leave`: this node is about to stop, and announces that in its heartbeats.
  * - `progress`: the catch-up progress of this node's replicas.
  * - `vitals`: this node's current vitals, which its heartbeats carry.
@@ -29,6 +30,7 @@ export type DetectorInput =
   | { readonly kind: 'refused'; readonly peer: NodeId }
   | { readonly kind: 'relieved'; readonly member: NodeId }
   | { readonly kind: 'connected'; readonly peer: NodeId }
+  | { readonly kind: 'accepted'; readonly peer: NodeId; readonly relay: NodeId | undefined }
   | { readonly kind: 'leave' }
   | { readonly kind: 'progress'; readonly progress: Progress }
   | { readonly kind: 'vitals'; readonly vitals: Vitals }

@@ -19,6 +19,8 @@
  *    stalls can take over. A failover among starved nodes only adds to their load.
  * 8. Right after a stall, this node marks no member as down that it hears, unless that member has
  *    withdrawn. The member's report that it does not hear this node may be due to the stall.
+ * 9. A contact through a tunnel keeps a member from being suspected, but counts neither in rule 2
+ *    nor for a vote or a relay. A node must not lead partitions through its only neighbor.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { HARMFUL_STALL_MS, isStarved } from '../../base/stalls.ts'
@@ -72,6 +74,9 @@ export class Detector {
       case 'connected':
         if (!this.#members.has(input.peer)) return []
         return [{ kind: 'send', to: [input.peer], heartbeat: this.#heartbeat() }]
+      case 'accepted':
+        this.#setRelay(input.peer, input.relay)
+        return []
       case 'leave':
         this.#isLeaving = true
         return []
@@ -130,27 +135,47 @@ export class Detector {
    * not even agree to remove a voter.
    */
   isFitToVote(learner: NodeId): boolean {
-    if (!this.#isHeardBy(learner) || !this.#isSteady(learner)) return false
-    const contacts = this.#voters.filter((voter) => this.#hasContact(voter, learner) === true)
+    if (!this.#isHeardDirectlyBy(learner) || !this.#isSteady(learner)) return false
+    const contacts = this.#voters.filter((voter) => this.#hasDirectContact(voter, learner))
     // Both counts include the learner.
     return contacts.length + 1 >= quorum(this.#voters.length + 1)
   }
 
   /**
-   * Returns the members that can relay to a `suspected` member: each has confirmed contact with
-   * this node, and hears that member. Empty for a member in any other state.
+   * Returns the members that can relay map calls to a `suspected` member. Empty for a member in any
+   * other state.
    */
   relaysTo(id: NodeId): readonly NodeId[] {
-    if (this.#members.get(id)?.state !== 'suspected') return NOBODY
-    return [...this.#members.keys()].filter(
-      (relay) => this.#isHeardBy(relay) && this.hears(relay, id) === true,
-    )
+    return this.#members.get(id)?.state === 'suspected' ? this.#neighborsOf(id) : NOBODY
+  }
+
+  /** Implements `TransportOptions.relaysFor`. A member that is down gets no tunnel. */
+  tunnelRelaysTo(id: NodeId): readonly NodeId[] | undefined {
+    const stateOf = (member: NodeId) => this.#members.get(member)?.state ?? 'down'
+    if (stateOf(this.#self) === 'down' || stateOf(id) === 'down') return undefined
+    if (stateOf(id) === 'leaving') return NOBODY
+    return this.#neighborsOf(id).filter((relay) => stateOf(relay) === 'up')
+  }
+
+  /** Returns the relay through which `listener` has last reported to hear `sender`, if any. */
+  relayOf(listener: NodeId, sender: NodeId): NodeId | undefined {
+    if (listener === this.#self) return this.#members.get(sender)?.relay
+    const tunnels = this.#members.get(listener)?.lastHeartbeat?.vitals?.tunnels
+    return tunnels?.find(({ from }) => from === sender)?.through
   }
 
   /** Reports whether `a` hears `b`. Returns undefined if `a` has not reported recently. */
   hears(a: NodeId, b: NodeId): boolean | undefined {
     if (a === this.#self) return !this.isWithdrawn && this.#isHeard(b)
     return this.#isHeard(a) ? this.#members.get(a)?.lastHeartbeat?.hears.has(b) : undefined
+  }
+
+  /** Returns the members that have confirmed direct contact with this node, and hear `id` directly. */
+  #neighborsOf(id: NodeId): readonly NodeId[] {
+    return [...this.#members.keys()].filter(
+      (relay) =>
+        this.#isHeardDirectlyBy(relay) && this.hears(relay, id) && !this.#isTunnelled(relay, id),
+    )
   }
 
   #setMembers(members: readonly NodeId[], voters: readonly NodeId[]): void {
@@ -163,6 +188,7 @@ export class Detector {
       this.#members.set(id, {
         hearing: new SilenceLimit(this.#nowMs),
         lastHeartbeat: undefined,
+        relay: undefined,
         disk: new SlowDisk(),
         state: 'up',
         stateSinceMs: this.#nowMs,
@@ -173,7 +199,17 @@ export class Detector {
   }
 
   #setVitals(vitals: Vitals): void {
-    this.#vitals = { ...vitals, isWithdrawn: this.isWithdrawn }
+    const all = [...this.#members].flatMap(([from, { relay }]) =>
+      relay === undefined ? [] : { from, through: relay },
+    )
+    const tunnels = all.length === 0 ? undefined : all
+    this.#vitals = { ...vitals, isWithdrawn: this.isWithdrawn, tunnels }
+  }
+
+  #setRelay(peer: NodeId, relay: NodeId | undefined): void {
+    const member = this.#members.get(peer)
+    if (member !== undefined) member.relay = relay
+    if (this.#vitals !== undefined) this.#setVitals(this.#vitals)
   }
 
   #updateDisks(elapsedMs: number): void {
@@ -268,7 +304,7 @@ export class Detector {
   #updateStates(): readonly DetectorEffect[] {
     const effects: DetectorEffect[] = []
     for (const [id, member] of this.#members) {
-      const without = this.#voters.filter((voter) => this.#hasContact(voter, id) === false)
+      const without = this.#voters.filter((voter) => this.#hasDirectContact(voter, id) === false)
       const state = this.#stateOf(id, without.length)
       if (state !== member.state) {
         const silentMs = id === this.#self ? 0 : member.hearing.silentMs(this.#nowMs)
@@ -320,14 +356,14 @@ export class Detector {
   }
 
   /**
-   * Reports whether the member has stated within the last second that it hears this node, which
-   * proves contact. A member can be `up` without this proof, because new members start as heard.
+   * Reports whether the member has stated within the last second that it hears this node, without
+   * a tunnel. A member can be `up` without this proof, because new members start as heard.
    */
-  #isHeardBy(id: NodeId): boolean {
+  #isHeardDirectlyBy(id: NodeId): boolean {
     const lastHeartbeat = this.#members.get(id)?.lastHeartbeat
     if (lastHeartbeat === undefined || this.#nowMs - lastHeartbeat.atMs > CONTACT_PROOF_MS)
       return false
-    return lastHeartbeat.hears.has(this.#self)
+    return lastHeartbeat.hears.has(this.#self) && !this.#isTunnelled(this.#self, id)
   }
 
   /**
@@ -341,6 +377,15 @@ export class Detector {
     const hasReport = voterHearsMember !== undefined || id === this.#self
     if (!hasReport) return undefined
     return voterHearsMember !== false && memberHearsVoter !== false
+  }
+
+  /** Like `#hasContact`, but a tunnel in either direction does not count. */
+  #hasDirectContact(voter: NodeId, id: NodeId): boolean | undefined {
+    return this.#hasContact(voter, id) && !this.#isTunnelled(voter, id)
+  }
+
+  #isTunnelled(a: NodeId, b: NodeId): boolean {
+    return this.relayOf(a, b) !== undefined || this.relayOf(b, a) !== undefined
   }
 
   #isSteady(id: NodeId): boolean {
@@ -373,6 +418,8 @@ type WatchedMember = {
         readonly vitals: Vitals | undefined
       }
     | undefined
+  /** The relay of the member's last connection to this node; undefined if that was direct. */
+  relay: NodeId | undefined
   state: MemberState
   stateSinceMs: number
   /**

@@ -99,6 +99,16 @@ export class Liveness {
     return this.#detector.relaysTo(member)
   }
 
+  /** See `Detector.tunnelRelaysTo`. */
+  tunnelRelaysTo(member: NodeId): readonly NodeId[] | undefined {
+    return this.#detector.tunnelRelaysTo(member)
+  }
+
+  /** See `Detector.relayOf`. */
+  relayOf(listener: NodeId, sender: NodeId): NodeId | undefined {
+    return this.#detector.relayOf(listener, sender)
+  }
+
   /** Returns the recent stalls of a member, which may be this node; undefined if none is known. */
   stallsOf(member: NodeId): Stalls | undefined {
     if (member === this.#options.self) return this.#stallMeter.recent

@@ -241,6 +241,7 @@ export class ClusterMember implements ClusterAdmin {
       members: this.#members.members,
       health: liveness.health(),
       hears: (listener, sender) => liveness.hears(listener, sender),
+      relayOf: (listener, sender) => liveness.relayOf(listener, sender),
       linkTo: (to, address) => this.#links.linkTo(to, address),
     })
   }
@@ -316,6 +317,7 @@ export class ClusterMember implements ClusterAdmin {
       founders: isForming ? votersOf(this.#members).filter((id) => id !== self) : [],
       liveness: this.roles.liveness,
       guard: this.guard,
+      mayTunnel: () => this.control.isKnownByAll('tunnels'),
       stopIfMemberTooOld: () => this.#stopIfMemberTooOld(),
       connect,
       report,
@@ -353,6 +355,7 @@ export class ClusterMember implements ClusterAdmin {
     return {
       self,
       connected: new Set(ids.filter((id) => this.#links.reaches(id))),
+      isTunnelled: (id) => this.#links.isTunnelled(id),
       applied: new Map([...applied, [self, this.appliedSlot]]),
     }
   }

@@ -10,6 +10,8 @@ export type LinkObservations = {
   readonly health: readonly MemberHealth[]
   /** See `Detector.hears`. */
   readonly hears: (listener: NodeId, sender: NodeId) => boolean | undefined
+  /** See `Detector.relayOf`. */
+  readonly relayOf: (listener: NodeId, sender: NodeId) => NodeId | undefined
   /** Returns this node's own link to a member. */
   readonly linkTo: (to: NodeId, address: string) => NodeLink
 }
@@ -43,19 +45,24 @@ type Endpoint = {
 }
 
 /** Derives the state of a link that starts at another node from the heartbeats. */
-function inferLink(from: Endpoint, to: Endpoint, { health, hears }: LinkObservations): NodeLink {
+function inferLink(from: Endpoint, to: Endpoint, observations: LinkObservations): NodeLink {
+  const { health, hears, relayOf } = observations
   // Links are unencrypted only if one end cannot encrypt, which then affects all its links.
   const canEncrypt = ({ linkFromSelf }: Endpoint) => linkFromSelf?.isEncrypted ?? true
   const isEncrypted = canEncrypt(from) && canEncrypt(to)
   const link = { from: from.id, to: to.id, address: to.address, isEncrypted }
   const isHeard = hears(to.id, from.id)
   if (isHeard === undefined) return { ...link, state: 'unchecked' }
+  const through = relayOf(to.id, from.id)
+  if (isHeard && through) return { ...link, state: 'failing', failure: NO_DIRECT_LINK, through }
   if (isHeard) return { ...link, state: 'up' }
   const ends = health.filter(({ id }) => id === from.id || id === to.id)
   const stalled = ends.find(({ vitals }) => isStarved(vitals?.stalls))
   const failure = stalled ? lateAfterStalls(stalled.id) : 'messages are not arriving'
   return { ...link, state: 'failing', failure }
 }
+
+export const NO_DIRECT_LINK = 'direct connections fail'
 
 /** Explains a missing contact by the stalls of one end of the link. */
 export function lateAfterStalls(stalled: NodeId): string {

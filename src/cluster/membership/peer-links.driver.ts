@@ -23,7 +23,7 @@ import type { NodeLink } from './admin.ts'
 import type { TransportCallbacks } from './callbacks.ts'
 import { Formation, type FormationOptions } from './formation.driver.ts'
 import type { Liveness } from './liveness.driver.ts'
-import { lateAfterStalls } from './node-links.ts'
+import { lateAfterStalls, NO_DIRECT_LINK } from './node-links.ts'
 import { Reachability } from './reachability.ts'
 import type { RollbackGuard } from './rollback-guard.driver.ts'
 
@@ -69,6 +69,12 @@ export class PeerLinks {
     return this.network.isConnected(peer) && this.#options.liveness.hasContactWith(peer)
   }
 
+  /** Reports whether this node's connection to the peer, or the peer's to it, is tunnelled. */
+  isTunnelled(peer: NodeId): boolean {
+    const { liveness, hello } = this.#options
+    return (this.#transport?.relayTo(peer) ?? liveness.relayOf(hello().node, peer)) !== undefined
+  }
+
   /**
    * Returns a human-readable reason why a running peer is unreachable. Returns undefined if the
    * peer is reachable or may be switched off.
@@ -86,6 +92,8 @@ export class PeerLinks {
     const isEncrypted = !this.#transport?.isUnencrypted(to)
     const from = this.#options.hello().node
     const link = { from, to, address, isEncrypted }
+    const through = this.reaches(to) ? this.#transport?.relayTo(to) : undefined
+    if (through) return { ...link, state: 'failing', failure: failure ?? NO_DIRECT_LINK, through }
     if (failure !== undefined) return { ...link, state: 'failing', failure }
     return { ...link, state: this.reaches(to) ? 'up' : 'unchecked' }
   }
@@ -164,13 +172,15 @@ export class PeerLinks {
   }
 
   #callbacks(): TransportCallbacks {
-    const { hello, admit, requiresTls, onRefused, liveness } = this.#options
+    const { hello, admit, requiresTls, onRefused, liveness, mayTunnel } = this.#options
     return {
       counts: this.dropped,
       hello,
       admit,
       requiresTls,
       isSlow: (peer) => liveness.expectsStalls(peer),
+      relaysFor: (peer) => (mayTunnel() ? liveness.tunnelRelaysTo(peer) : undefined),
+      onAccepted: (peer, relay) => liveness.take({ kind: 'accepted', peer, relay }),
       onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
       onConnected: (peer) => this.#connected(peer),
       onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
@@ -203,16 +213,18 @@ export class PeerLinks {
 
   #connected(peer: NodeId): void {
     this.#options.guard.greet(peer)
-    this.#reachability.reached(peer)
+    const relay = this.#transport?.relayTo(peer)
+    if (relay === undefined) this.#reachability.reached(peer)
+    else this.#reachability.tunnelled(peer, relay)
     this.#options.liveness.take({ kind: 'connected', peer })
     this.network.connected(peer)
     this.#formation.connected(peer)
     this.review()
   }
 
-  #disconnected(peer: NodeId, reason: string): void {
+  #disconnected(peer: NodeId, reason: string | undefined): void {
     this.network.disconnected(peer)
-    this.#unreachable(peer, reason)
+    if (reason !== undefined) this.#unreachable(peer, reason)
   }
 
   #unreachable(peer: NodeId, reason: string, attempt?: FailedAttempt): void {
@@ -233,6 +245,8 @@ export type PeerLinksOptions = Pick<
   Pick<FormationOptions, 'disk' | 'directory' | 'founders'> & {
     readonly liveness: Liveness
     readonly guard: RollbackGuard
+    /** Reports whether all members support tunnels. */
+    readonly mayTunnel: () => boolean
     /** Returns whether it has stopped the node. */
     readonly stopIfMemberTooOld: () => boolean
     /** Creates the transport; undefined for a single node. */

@@ -15,6 +15,9 @@ const DUPLICATE_MESSAGE =
 const UNENCRYPTED_MESSAGE =
   'rejected a node that does not support encryption, because all members use encrypted connections: upgrade that node'
 
+const TUNNELLED_MESSAGE =
+  'this node cannot reach a node directly, so its traffic goes through a third node; check the firewalls, and whether large packets are dropped (MTU)'
+
 type Failure = FailedAttempt & { readonly reason: string }
 
 /** Records and logs why peers are unreachable. A repeated reason is logged only once. */
@@ -61,6 +64,12 @@ export class Reachability {
     this.#loggedFailures.delete(peer)
     this.#loggedRejections.clear()
     this.#report('info', 'a node is reachable', { peer })
+  }
+
+  /** Logs a new tunnel. The failures of the direct link are kept, since they still apply. */
+  tunnelled(peer: NodeId, through: NodeId): void {
+    this.#refusals.delete(peer)
+    this.#report('warn', TUNNELLED_MESSAGE, { peer, through })
   }
 
   /**

@@ -198,6 +198,7 @@ function publicVitals(vitals: Vitals): MemberVitals {
     clockMs: _clock,
     censusAgeMs: _age,
     hasClients: _clients,
+    tunnels: _tunnels,
     storage,
     ...rest
   } = vitals

@@ -12,6 +12,8 @@ export type Observations = {
   readonly self: NodeId
   /** Peers with which messages pass in both directions. */
   readonly connected: ReadonlySet<NodeId>
+  /** Reports whether a connected peer is reached only through a third node. */
+  readonly isTunnelled?: (peer: NodeId) => boolean
   /** Last slot that each node is known to have applied, including this node. */
   readonly applied: ReadonlyMap<NodeId, SlotNumber>
 }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
+import type { NodeId } from '../../base/ids.ts'
 import { Claims } from './claims.ts'
 import { Connection, SILENT_TICKS_MAX } from './connection.tcp.ts'
 import type { DropReason } from './count.ts'
@@ -7,14 +8,17 @@ import {
   AcceptingHandshake,
   type Introduction,
   NONCE_BYTES,
+  type Purpose,
   type SessionKeys,
 } from './handshake.ts'
+import { Relay } from './relay.tcp.ts'
 import { needsMacs, SecretTlsServer } from './secret-tls.tcp.ts'
 import { type BoundSocket, createPeerServer, withTls } from './socket.tcp.ts'
 import { withTlsOffer } from './tls-offer.ts'
 import {
   type Address,
   type Admission,
+  type Channel,
   type Hello,
   type RefusalReason,
   SLOW_PEER_FACTOR,
@@ -36,6 +40,7 @@ export class Acceptor {
    */
   readonly #pending = new Map<string, PendingHandshake>()
   readonly #claims: Claims<Inbound>
+  readonly #relay = new Relay()
 
   constructor(options: AcceptorOptions) {
     this.#options = options
@@ -88,8 +93,11 @@ export class Acceptor {
     }
     for (const duplicate of this.#claims.tick(limits.pingMs)) {
       this.#denyAdmission(duplicate, 'duplicate')
-      transport.onDuplicate?.(duplicate.hello.node, duplicate.host)
+      // The source of a tunnelled connection is its relay.
+      const { hello, host, purpose } = duplicate
+      transport.onDuplicate?.(hello.node, purpose ? hello.address : host)
     }
+    this.#relay.tick()
   }
 
   /** Closes the connections of the peers that `isAllowed` rejects. */
@@ -97,6 +105,7 @@ export class Acceptor {
     for (const { connection, hello } of this.#claims.holders) {
       if (!isAllowed(hello)) connection.end('the membership has changed')
     }
+    this.#relay.recheck(isAllowed)
   }
 
   /** Tracks a new connection, and limits the duration and number of pending connections. */
@@ -110,7 +119,7 @@ export class Acceptor {
       socket,
       host: socket.remoteAddress,
       deadline: setTimeout(() => this.#evict(key), limits.handshakeMs * SLOW_PEER_FACTOR),
-      isErrorCounted: false,
+      isSettled: false,
     }
     this.#pending.set(key, pending)
     // With TLS, errors are reported by the wrapping TLS socket.
@@ -171,13 +180,13 @@ export class Acceptor {
         if (!introduction.ok) {
           return this.#failHandshake({ connection, key, fault: introduction.error })
         }
-        const { hello } = introduction.value
+        const { hello, purpose } = introduction.value
         if (!isEncrypted && transport.requiresTls?.()) {
           transport.onUnencryptedPeer?.(hello.node)
           return this.#failHandshake({ connection, key, fault: 'refused' })
         }
         const host = socket.remoteAddress ?? ''
-        const introduced = { connection, hello, key, host, handshake, isEncrypted }
+        const introduced = { connection, hello, purpose, key, host, handshake, isEncrypted }
         inbound = introduced
         this.#admit(introduction.value).then(
           (admission) => this.#completeHandshake(introduced, admission),
@@ -185,7 +194,9 @@ export class Acceptor {
         )
       },
       onMessage: (channel, payload) => {
-        if (inbound !== undefined) transport.onMessage(inbound.hello.node, channel, payload)
+        if (inbound === undefined) return
+        if (inbound.purpose?.kind === 'probe') this.#answerProbe(inbound, channel)
+        else transport.onMessage(inbound.hello.node, channel, payload)
       },
       onDropped: (fault) => this.#countError(key, fault),
       onEnd: () => {
@@ -207,7 +218,7 @@ export class Acceptor {
    * deferred until `Claims` has resolved the conflict.
    */
   #completeHandshake(inbound: Inbound, decision: Admission): void {
-    const { connection, hello, key } = inbound
+    const { connection, hello, purpose } = inbound
     if (connection.hasEnded) return
     // Confirm the decision, because the membership may have changed in the meantime. The rest of
     // this function is synchronous, so it cannot change again.
@@ -216,6 +227,16 @@ export class Acceptor {
       this.#denyAdmission(inbound, admission.reason)
       return
     }
+    // A request for a tunnel and a probe do not compete with the peer's connection. A probe stays
+    // pending, which limits its duration.
+    if (purpose?.kind === 'relay') this.#openTunnel(inbound, purpose.node)
+    else if (purpose?.kind === 'probe') this.#open(inbound)
+    else this.#claim(inbound)
+  }
+
+  /** Opens the connection, unless it has to wait for another connection of its peer. */
+  #claim(inbound: Inbound): void {
+    const { hello, purpose, key } = inbound
     const holder = this.#claims.add(hello.node, inbound)
     if (holder !== undefined) {
       // Probe the existing connection. A rebooted machine responds with a TCP reset, which closes
@@ -223,10 +244,38 @@ export class Acceptor {
       holder.connection.sendFrame([])
       return
     }
-    const keys = this.#respond(inbound, admission)
-    connection.open(needsMacs(inbound.isEncrypted, this.#options.transport) ? keys : undefined)
+    this.#open(inbound)
     this.#removePending(key)
-    this.#options.onAdmitted(hello, inbound.host)
+    this.#options.transport.onAccepted?.(hello.node, purpose?.node)
+    // A tunnelled connection reveals neither the peer's IP address, nor that the direct link works.
+    if (purpose === undefined) this.#options.onAdmitted(hello, inbound.host)
+  }
+
+  #open(inbound: Inbound): void {
+    const keys = this.#respond(inbound, { admit: true })
+    const hasMacs = needsMacs(inbound.isEncrypted, this.#options.transport)
+    inbound.connection.open(hasMacs ? keys : undefined)
+  }
+
+  /** Connects a member to another one that this node reaches directly, so there is one hop only. */
+  #openTunnel(inbound: Inbound, to: NodeId): void {
+    const { connection, hello, key } = inbound
+    const address = to === hello.node ? undefined : this.#options.addressOf(to)
+    if (address === undefined) {
+      // This is no error: the dialer asks whenever a member has just failed.
+      this.#settle(key)
+      this.#denyAdmission(inbound, 'not-a-member')
+      return
+    }
+    this.#respond(inbound, { admit: true })
+    this.#removePending(key)
+    this.#relay.open(connection.release(), hello, to, address)
+  }
+
+  /** Confirms that the large message of a probe has arrived. The dialer then closes. */
+  #answerProbe({ connection, key }: Inbound, channel: Channel): void {
+    this.#settle(key)
+    connection.sendFrame([{ channel, payload: new Uint8Array(0) }])
   }
 
   #ended(inbound: Inbound): void {
@@ -254,10 +303,14 @@ export class Acceptor {
 
   /** Counts a connection error. During the handshake only the first error is counted. */
   #countError(key: string, fault: DropReason): void {
-    const pending = this.#pending.get(key)
-    if (pending?.isErrorCounted) return
-    if (pending) pending.isErrorCounted = true
+    if (this.#pending.get(key)?.isSettled) return
+    this.#settle(key)
     this.#options.transport.counts[fault]++
+  }
+
+  #settle(key: string): void {
+    const pending = this.#pending.get(key)
+    if (pending) pending.isSettled = true
   }
 }
 
@@ -266,8 +319,10 @@ export type AcceptorOptions = {
   readonly limits: TransportLimits
   /** Makes the final, synchronous decision on a node that passed the admission check. */
   confirm(hello: Hello): Admission
-  /** Called when a peer is admitted. `host` is the IP address that it connects from. */
+  /** Called when a direct connection is admitted. `host` is the IP address that it comes from. */
   onAdmitted(hello: Hello, host: string): void
+  /** Returns the address of this node's connection to a member, if that is up and direct. */
+  addressOf(peer: NodeId): Address | undefined
 }
 
 type PendingHandshake = {
@@ -275,13 +330,15 @@ type PendingHandshake = {
   /** Remote IP address, or undefined if the connection closed before it was accepted. */
   readonly host: string | undefined
   readonly deadline: NodeJS.Timeout
-  isErrorCounted: boolean
+  /** Whether the end of the connection must not be counted as an error, or not again. */
+  isSettled: boolean
 }
 
 /** A connection whose peer has proved that it knows the secret. */
 type Inbound = {
   readonly connection: Connection
   readonly hello: Hello
+  readonly purpose: Purpose | undefined
   /** The connection's key in `#pending`, until it is admitted. */
   readonly key: string
   readonly host: string

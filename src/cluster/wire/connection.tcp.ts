@@ -15,10 +15,10 @@ import { TLS_FIRST_BYTE } from './tls-offer.ts'
 import { type Channel, SLOW_PEER_FACTOR } from './transport.ts'
 
 /**
- * Why a connection ended. `closed` means that its socket closed without an error, and `timeout`
- * that the handshake took too long.
+ * Why a connection ended. `closed` means that its socket closed without an error, `timeout` that
+ * the handshake took too long, and `healed` that its tunnel is no longer needed.
  */
-export type EndCause = 'closed' | 'timeout' | 'other'
+export type EndCause = 'closed' | 'timeout' | 'healed' | 'other'
 
 /**
  * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a
@@ -133,10 +133,16 @@ export class Connection {
     this.#events.onEnd(reason, cause)
   }
 
-  /** Detaches from the socket without calling `onEnd`, and leaves it open for TLS to take over. */
+  /**
+   * Detaches from the socket without calling `onEnd`, and leaves it open and paused for TLS or a
+   * tunnel to take over. Bytes after the last piece are put back.
+   */
   release(): Socket {
     this.#hasEnded = true
-    return this.#socket.off('data', this.#onData).pause()
+    this.#socket.off('data', this.#onData).pause()
+    const rest = this.#splitter.takeRest()
+    if (rest.length > 0) this.#socket.unshift(rest)
+    return this.#socket
   }
 
   /**

@@ -1,16 +1,16 @@
-import { randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import { backOffMs } from '../../base/back-off.ts'
+import type { NodeId } from '../../base/ids.ts'
 import { formatAddress, parseAddress } from './address.ts'
-import { certificateFault } from './certificate.ts'
-import { Connection, type EndCause } from './connection.tcp.ts'
-import { DialingHandshake, NONCE_BYTES } from './handshake.ts'
-import { needsMacs, startTls } from './secret-tls.tcp.ts'
+import type { Connection, EndCause } from './connection.tcp.ts'
+import { Detour } from './detour.ts'
+import { Outgoing } from './outgoing.tcp.ts'
+import { probe } from './probe.tcp.ts'
 import { SendQueue } from './send-queue.ts'
-import { type BoundSocket, type Dial, hasExpired, withTls } from './socket.tcp.ts'
+import type { BoundSocket, Dial } from './socket.tcp.ts'
 import { SHARED_BYTES_MAX } from './splitter.ts'
-import { offersTls } from './tls-offer.ts'
 import {
+  type Address,
   type Admission,
   type Channel,
   CONSENSUS_CHANNEL,
@@ -24,26 +24,29 @@ import {
 
 /**
  * Maintains the connection on which this node sends to one peer. It dials, performs the handshake,
- * and reconnects when the connection closes.
+ * and reconnects when the connection closes. After a direct attempt has failed, it tries a tunnel
+ * through each relay. While a tunnel is up, it probes the direct link; see `Detour`.
  */
 export class Dialer {
   readonly #options: DialerOptions
   #peer: Peer
-  /** The address of the current connection, or of the next attempt. */
+  /** The address of the current direct connection, or of the next attempt or probe. */
   #address: string
   /** The address that the peer advertised when it last dialed this node. */
   #advertisedAddress: string | undefined
   /** The peer's source IP with its advertised port. Set only if it advertised a host name. */
   #observedAddress: string | undefined
-  #connection: Connection | undefined
-  #isEncrypted = false
+  #outgoing: Outgoing | undefined
+  /** The relay of the current or last attempt; undefined if that is direct. */
+  #relay: NodeId | undefined
+  /** The relays to try before the next direct attempt. */
+  #relays: readonly NodeId[] = []
+  readonly #detour = new Detour()
+  /** Defined while a probe is running. */
+  #cancelProbe: (() => void) | undefined
   #outbox: SendQueue
   /** The peer's incarnation. It is defined only while the connection is up. */
   #incarnation: string | undefined
-  /** Whether this node has sent proof of its secret, by TLS or handshake, and awaits a response. */
-  #awaitsResponse = false
-  /** Whether the current attempt is still waiting for the peer's greeting. */
-  #awaitsGreeting = false
   /** Whether this attempt uses the previous secret, because the current secret got no response. */
   #usesPreviousSecret = false
   #failures = 0
@@ -66,7 +69,19 @@ export class Dialer {
   }
 
   get isUnencrypted(): boolean {
-    return this.isConnected && !this.#isEncrypted
+    return this.isConnected && !this.#outgoing?.isEncrypted
+  }
+
+  /** The relay of the connection, if that is up and tunnelled. */
+  get relay(): NodeId | undefined {
+    return this.isConnected ? this.#relay : undefined
+  }
+
+  /** How to open another connection to the peer. Undefined unless this one is up and direct. */
+  get directRoute(): DirectRoute | undefined {
+    if (!this.isConnected || this.#relay !== undefined) return undefined
+    const address = parseAddress(this.#address)
+    return address && { address, secret: this.#secret }
   }
 
   /**
@@ -85,7 +100,7 @@ export class Dialer {
   }
 
   /**
-   * Records that the peer has connected from `host` and advertised `address`. Dials immediately,
+   * Records that the peer has connected directly from `host` and advertised `address`. Dials immediately,
    * unless a connection to the peer is already open.
    */
   peerDialedIn(address: string, host: string): void {
@@ -103,6 +118,7 @@ export class Dialer {
     if (this.#connection !== undefined) return
     this.#failures = 0
     this.#address = address
+    this.#relays = []
     this.#dial()
   }
 
@@ -128,7 +144,9 @@ export class Dialer {
   }
 
   tick(): void {
+    this.#detour.tick()
     this.#connection?.tick(this.#isSlow)
+    if (this.relay !== undefined) this.#watchTunnel(this.relay)
   }
 
   get #isSlow(): boolean {
@@ -143,17 +161,42 @@ export class Dialer {
     this.#connection?.end(reason)
   }
 
+  /** Dials through the next usable relay, or directly if none is left to try. */
   #dial(): void {
     clearTimeout(this.#retryTimer)
-    const { dial } = this.#options
+    const { dial, routeTo } = this.#options
+    const usable = this.#listRelays()
+    this.#relays = this.#relays.filter((relay) => usable.includes(relay))
+    const [relay] = this.#relays
+    const route = relay && routeTo(relay)
     const address = parseAddress(this.#address)
-    if (address === undefined) {
+    this.#relay = relay
+    if (relay && route) {
+      this.#openTunnel(relay, route)
+    } else if (address === undefined) {
       this.#failed(`${this.#address} is not a valid host:port`, 'no-answer')
       return
+    } else {
+      this.#connectOn(dial(address))
     }
-    this.#awaitsGreeting = true
-    this.#connectOn(dial(address))
     this.#limitHandshake(1)
+  }
+
+  /** Asks a relay for a tunnel, and then runs the ordinary handshake inside it. */
+  #openTunnel(relay: NodeId, { address, secret }: DirectRoute): void {
+    const { transport, dial } = this.#options
+    this.#outgoing = new Outgoing(dial(address), {
+      transport,
+      secret,
+      to: relay,
+      sought: () => undefined,
+      purpose: { kind: 'relay', node: this.#peer.id },
+      onResponse: (connection, _hello, { admit }) => {
+        if (admit) this.#connectOn(dial({ socket: connection.release() }))
+        else connection.end('the relay does not reach the peer')
+      },
+      onEnd: (reason) => this.#ended(reason, 'other', false),
+    })
   }
 
   /**
@@ -168,34 +211,22 @@ export class Dialer {
     }, this.#options.limits.handshakeMs)
   }
 
-  /** Runs the handshake on a socket. If the greeting offers TLS, starts over inside TLS. */
-  #connectOn({ socket, isEncrypted, channelBinding }: BoundSocket): void {
-    const { transport } = this.#options
-    let staysUnencrypted = false
-    const connection = new Connection(socket, {
-      onPiece: (piece) => {
-        this.#awaitsGreeting = false
-        if (isEncrypted || staysUnencrypted) return handlePiece(piece)
-        if (transport.requiresTls !== undefined && offersTls(piece)) {
-          this.#awaitsResponse = true
-          const tlsSocket = startTls(connection.release(), this.#secret)
-          return this.#connectOn(withTls(tlsSocket))
-        }
-        if (transport.requiresTls?.()) return connection.end(CANNOT_ENCRYPT)
-        staysUnencrypted = true
-        handlePiece(piece)
-      },
-      onMessage: () => {
-        transport.counts.malformed++
-        connection.end('the peer sent a message in the wrong direction on a one-way connection')
-      },
-      onDropped: (reason) => transport.counts[reason]++,
+  #connectOn(socket: BoundSocket): void {
+    const outgoing: Outgoing = new Outgoing(socket, {
+      transport: this.#options.transport,
+      secret: this.#secret,
+      to: this.#peer.id,
+      sought: () => this.#peer.incarnation,
+      purpose: this.#relay && { kind: 'tunnelled', node: this.#relay },
+      onResponse: (connection, hello, admission) => this.#responded(connection, hello, admission),
       onDrain: () => this.#drain(),
-      onEnd: (reason, cause) => this.#ended(reason, cause, connection.errorCode),
+      onEnd: (reason, cause) => this.#ended(reason, cause, outgoing.awaitsResponse),
     })
-    const handlePiece = this.#createHandshakeHandler(connection, channelBinding)
-    this.#connection = connection
-    this.#isEncrypted = isEncrypted
+    this.#outgoing = outgoing
+  }
+
+  get #connection(): Connection | undefined {
+    return this.#outgoing?.connection
   }
 
   get #secret(): Uint8Array {
@@ -203,49 +234,17 @@ export class Dialer {
     return this.#usesPreviousSecret && previousSecret ? previousSecret : secret
   }
 
-  /** Returns a handler for the handshake pieces: first the greeting, then the response. */
-  #createHandshakeHandler(connection: Connection, channelBinding: () => Uint8Array) {
-    const { transport } = this.#options
-    let handshake: DialingHandshake | undefined
-    return (piece: Uint8Array) => {
-      if (handshake === undefined) {
-        handshake = new DialingHandshake({
-          secret: this.#secret,
-          nonce: randomBytes(NONCE_BYTES),
-          channelBinding: channelBinding(),
-        })
-        const { id, incarnation } = this.#peer
-        const request = { to: id, sought: incarnation, hello: transport.hello() }
-        const introduction = handshake.introduce(piece, request)
-        this.#awaitsResponse = introduction.ok
-        if (introduction.ok) return connection.sendPiece(introduction.value)
-        transport.counts[introduction.error]++
-        return connection.end('it uses a different protocol version')
-      }
-      this.#awaitsResponse = false
-      const response = handshake.conclude(piece)
-      if (!response.ok) {
-        transport.counts[response.error]++
-        return connection.end(`its handshake is ${response.error}`)
-      }
-      const { hello, admission, keys } = response.value
-      // A rejection can stop this node permanently, so only the intended peer's response counts.
-      if (hello.node !== this.#peer.id) {
-        return connection.end(
-          `a different node, ${hello.node}, is listening at the address of ${this.#peer.id}`,
-        )
-      }
-      if (!admission.admit) {
-        transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
-        if (admission.reason === 'duplicate') this.#options.onDuplicate()
-        return connection.end(`it rejected this node: ${admission.reason}`)
-      }
-      connection.open(needsMacs(this.#isEncrypted, transport) ? keys : undefined)
-      this.#admit(hello).then(
-        (admission) => this.#completeHandshake(connection, hello, admission),
-        () => connection.end('could not check whether the peer is allowed to connect'),
-      )
+  #responded(connection: Connection, hello: Hello, admission: Admission): void {
+    if (!admission.admit) {
+      this.#options.transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
+      if (admission.reason === 'duplicate') this.#options.onDuplicate()
+      connection.end(`it rejected this node: ${admission.reason}`)
+      return
     }
+    this.#admit(hello).then(
+      (decision) => this.#completeHandshake(connection, hello, decision),
+      () => connection.end('could not check whether the peer is allowed to connect'),
+    )
   }
 
   /** Completes the connection, or closes it, once both sides have made their admission decision. */
@@ -261,6 +260,7 @@ export class Dialer {
     clearTimeout(this.#handshakeTimer)
     this.#incarnation = hello.incarnation
     this.#failures = 0
+    if (this.#relay !== undefined) this.#detour.recordTunnel()
     transport.onConnected(this.#peer.id)
   }
 
@@ -269,63 +269,88 @@ export class Dialer {
     return this.#options.transport.admit(hello)
   }
 
-  #ended(reason: string, cause: EndCause, errorCode: string | undefined): void {
+  /** `isSecretUnanswered` says that the peer has not responded to this node's proof. */
+  #ended(reason: string, cause: EndCause, isSecretUnanswered: boolean): void {
     const wasConnected = this.isConnected
-    const hint = this.#hint(cause)
-    const failureKind = this.#failureKind(cause, errorCode)
+    const outgoing = this.#outgoing
     // If the current secret got no response, the next attempt tries the previous secret.
     const hasPreviousSecret = this.#options.transport.previousSecret !== undefined
-    this.#usesPreviousSecret =
-      hasPreviousSecret && this.#awaitsResponse && !this.#usesPreviousSecret
-    this.#awaitsResponse = false
-    this.#awaitsGreeting = false
+    this.#usesPreviousSecret = hasPreviousSecret && isSecretUnanswered && !this.#usesPreviousSecret
     clearTimeout(this.#handshakeTimer)
-    this.#connection = undefined
+    this.#cancelProbe?.()
+    this.#cancelProbe = undefined
+    this.#outgoing = undefined
     this.#incarnation = undefined
     this.#outbox = new SendQueue(this.#options.limits)
-    if (wasConnected) {
-      this.#retryLater()
-      this.#options.transport.onDisconnected(this.#peer.id, reason)
-    } else if (this.#usesPreviousSecret && !this.#isStopped) {
-      this.#retryTimer = setTimeout(() => this.#dial())
-    } else {
-      this.#failed(reason + hint, failureKind)
-    }
+    if (wasConnected) this.#disconnected(reason, cause)
+    else if (this.#usesPreviousSecret) this.#retrySoon()
+    else if (this.#relay !== undefined) this.#tunnelFailed()
+    else if (outgoing) this.#failed(reason + outgoing.hint(cause), outgoing.failureKind(cause))
   }
 
-  #failureKind(cause: EndCause, errorCode: string | undefined): FailedAttempt['kind'] {
-    if (!this.#awaitsGreeting) return 'answered'
-    // With custom certificates, a node that responds may still fail TLS before its greeting.
-    const mayHaveRejectedCertificate =
-      cause === 'closed' && this.#options.transport.tls !== undefined
-    if (mayHaveRejectedCertificate || certificateFault(errorCode) !== undefined) return 'answered'
-    return errorCode === 'ECONNREFUSED' ? 'no-listener' : 'no-answer'
+  #disconnected(reason: string, cause: EndCause): void {
+    const hasHealed = cause === 'healed'
+    const wasTunnelled = this.#relay !== undefined
+    const isCut = wasTunnelled ? !hasHealed : !this.#isSlow && this.#detour.recordLoss()
+    this.#relays = isCut ? this.#listRelays() : []
+    if (hasHealed) this.#retrySoon()
+    else this.#retryLater()
+    this.#options.transport.onDisconnected(this.#peer.id, hasHealed ? undefined : reason)
   }
 
-  /**
-   * Returns a hint at why a handshake failed, since the other side gives unauthenticated peers no
-   * reason. Returns an empty string if there is no hint.
-   */
-  #hint(cause: EndCause): string {
-    if (this.#awaitsResponse && cause === 'timeout') {
-      if (this.#isSlow) return '; one of the two nodes has stalled recently: check their CPU'
-      return '; check whether the peer is overloaded, or the network between the nodes drops large packets (MTU)'
-    }
-    if (this.#awaitsResponse) return '; check that both nodes have the same secret'
-    const { tls } = this.#options.transport
-    const wasClosedEarly = this.#awaitsGreeting && cause === 'closed'
-    if (!wasClosedEarly || tls === undefined) return ''
-    return hasExpired(tls.certificate, Date.now())
-      ? '; the certificate of this node has expired: renew it'
-      : "; the peer may have rejected this node's certificate: see the peer's log"
+  /** Tries the next route. Nothing is reported, since a relay's failure says nothing of the peer. */
+  #tunnelFailed(): void {
+    this.#relays = this.#relays.slice(1)
+    if (this.#relays.length > 0) this.#retrySoon()
+    else this.#retryLater()
   }
 
   #failed(reason: string, kind: FailedAttempt['kind']): void {
     if (this.#isStopped) return
     const address = this.#address
     this.#address = this.#nextAddress()
-    this.#retryLater()
+    this.#relays = this.#listRelays()
+    if (this.#relays.length > 0) this.#retrySoon()
+    else this.#retryLater()
     this.#options.transport.onUnreachable?.(this.#peer.id, reason, { address, kind })
+  }
+
+  /** Returns the relays to try. The one that has just failed comes last. */
+  #listRelays(): readonly NodeId[] {
+    const { transport, routeTo } = this.#options
+    return (transport.relaysFor?.(this.#peer.id) ?? [])
+      .filter((relay) => routeTo(relay) !== undefined)
+      .sort((a, b) => Number(a === this.#relay) - Number(b === this.#relay))
+  }
+
+  /** Closes a tunnel that is no longer allowed, or probes the direct link. */
+  #watchTunnel(relay: NodeId): void {
+    const { transport, limits, dial } = this.#options
+    if (transport.relaysFor?.(this.#peer.id) === undefined) {
+      this.#connection?.end('one of the two nodes does not reach a majority directly')
+      return
+    }
+    if (this.#cancelProbe !== undefined || !this.#detour.isProbeDue) return
+    const address = parseAddress(this.#address)
+    if (address === undefined) {
+      this.#probed(false)
+      return
+    }
+    this.#cancelProbe = probe(dial(address), {
+      transport,
+      secret: this.#secret,
+      peer: this.#peer,
+      relay,
+      timeoutMs: limits.handshakeMs,
+      onDone: (hasSucceeded) => this.#probed(hasSucceeded),
+    })
+  }
+
+  #probed(hasSucceeded: boolean): void {
+    this.#cancelProbe = undefined
+    if (!hasSucceeded) this.#address = this.#nextAddress()
+    // The tunnel closes first, because the peer takes two live connections for a clone.
+    if (this.#detour.recordProbe(hasSucceeded)) this.#connection?.end('healed', 'healed')
   }
 
   /**
@@ -340,6 +365,10 @@ export class Dialer {
     const addresses = [...new Set(candidates.filter((candidate) => candidate !== undefined))]
     const nextIndex = addresses.indexOf(this.#address) + 1
     return addresses[nextIndex] ?? address
+  }
+
+  #retrySoon(): void {
+    if (!this.#isStopped) this.#retryTimer = setTimeout(() => this.#dial())
   }
 
   #retryLater(): void {
@@ -368,12 +397,15 @@ export class Dialer {
 
 const TIMED_OUT = 'it did not complete the handshake in time'
 
-const CANNOT_ENCRYPT = 'it does not support encryption, which this cluster requires: upgrade it'
+/** The address at which a peer was reached, and the secret that it has accepted. */
+export type DirectRoute = { readonly address: Address; readonly secret: Uint8Array }
 
 export type DialerOptions = {
   readonly transport: TransportOptions
   readonly limits: TransportLimits
   readonly dial: Dial
+  /** Returns the `directRoute` of another peer's dialer. */
+  readonly routeTo: (relay: NodeId) => DirectRoute | undefined
   /**
    * Called when the peer rejects this process, because another process is connected as this node.
    */

@@ -6,6 +6,8 @@
  *     introduction   dialer → acceptor   version, nonce, expected id and incarnation, hello, proof
  *     answer         acceptor → dialer   verdict, hello, proof
  *
+ * The introduction of a connection that serves a tunnel has a `Purpose` after its hello.
+ *
  * Rule 1  A proof is an HMAC of the transcript so far, keyed with the secret, so it is valid for
  *         this connection only. Inside TLS it also covers the channel binding (RFC 9266), which
  *         detects a man in the middle.
@@ -62,7 +64,21 @@ export type Introduction = {
   /** The expected node's committed incarnation, if any. The node's disk may have been replaced. */
   readonly sought: string | undefined
   readonly hello: Hello
+  /** Absent for an ordinary, direct connection. */
+  readonly purpose?: Purpose | undefined
 }
+
+/**
+ * The part that a connection plays in a tunnel. Earlier releases reject it, so it is gated.
+ *
+ * - `relay`: asks the acceptor to connect the dialer to the member `node`.
+ * - `tunnelled`: is an ordinary connection, inside a tunnel through the member `node`.
+ * - `probe`: tests the direct link, while the dialer's traffic goes through the member `node`.
+ */
+export type Purpose = { readonly kind: (typeof PURPOSES)[number]; readonly node: NodeId }
+
+/** The index in this list is sent over the wire. */
+const PURPOSES = ['relay', 'tunnelled', 'probe'] as const
 
 /** The accepting side of the handshake. Call its three methods in order, each once. */
 export class AcceptingHandshake {
@@ -118,14 +134,19 @@ export class DialingHandshake {
 
   introduce(
     greeting: Uint8Array,
-    { to, sought, hello }: Introduction,
+    { to, sought, hello, purpose }: Introduction,
   ): Result<Uint8Array, HandshakeFault> {
     const isGreeting = greeting.length === GREETING_BYTES && greeting[0] === PROTOCOL_VERSION
     if (!isGreeting) return err('malformed')
     const { secret, nonce } = this.#options
     const transcript = startTranscript(this.#options, greeting)
     const addressee = encodeBinary((writer) => writer.sizedText(to).sizedText(sought ?? ''))
-    const body = concat([encodeGreeting(nonce), addressee, encodeHello(hello)])
+    const body = concat([
+      encodeGreeting(nonce),
+      addressee,
+      encodeHello(hello),
+      encodePurpose(purpose),
+    ])
     const introduction = appendProof(secret, DIALER_PROOF, transcript, body)
     this.#transcript = sha256(concat([transcript, introduction]))
     return ok(introduction)
@@ -239,33 +260,57 @@ function decodeIntroduction(bytes: Uint8Array): Result<Introduction, 'malformed'
     const reader = new BinaryReader(bytes)
     const to = reader.sizedText() as NodeId
     const sought = reader.sizedText() || undefined
-    const hello = decodeHello(reader.rest())
-    return hello.ok ? ok({ to, sought, hello: hello.value }) : hello
+    const hello = readHello(reader)
+    const rest = reader.rest()
+    if (hello === undefined) return err('malformed')
+    if (rest.length === 0) return ok({ to, sought, hello })
+    const purpose = decodePurpose(rest)
+    return purpose ? ok({ to, sought, hello, purpose }) : err('malformed')
   } catch {
     return err('malformed')
   }
 }
 
+function encodePurpose(purpose: Purpose | undefined): Uint8Array {
+  if (purpose === undefined) return new Uint8Array(0)
+  const { kind, node } = purpose
+  return encodeBinary((writer) => writer.uint8(PURPOSES.indexOf(kind)).sizedText(node))
+}
+
+/** Returns undefined for an invalid purpose, and throws if it is truncated. */
+function decodePurpose(bytes: Uint8Array): Purpose | undefined {
+  const reader = new BinaryReader(bytes)
+  const kind = PURPOSES[reader.uint8()]
+  const node = reader.sizedText() as NodeId
+  return kind && NAME.test(node) && reader.rest().length === 0 ? { kind, node } : undefined
+}
+
 function decodeHello(bytes: Uint8Array): Result<Hello, 'malformed'> {
   try {
     const reader = new BinaryReader(bytes)
-    const cluster = reader.sizedText()
-    const hasRoster = reader.uint8() === 1
-    const roster = reader.sizedText()
-    const hello = {
-      cluster,
-      roster: hasRoster ? roster : undefined,
-      node: reader.sizedText() as NodeId,
-      incarnation: reader.sizedText(),
-      address: reader.sizedText(),
-      epoch: reader.uint48(),
-      isJoining: reader.uint8() === 1,
-    }
-    return isValidHello(hello) && reader.rest().length === 0 ? ok(hello) : err('malformed')
+    const hello = readHello(reader)
+    return hello && reader.rest().length === 0 ? ok(hello) : err('malformed')
   } catch {
     // The hello is truncated, or contains invalid text.
     return err('malformed')
   }
+}
+
+/** Returns undefined for an invalid hello, and throws if it is truncated. */
+function readHello(reader: BinaryReader): Hello | undefined {
+  const cluster = reader.sizedText()
+  const hasRoster = reader.uint8() === 1
+  const roster = reader.sizedText()
+  const hello = {
+    cluster,
+    roster: hasRoster ? roster : undefined,
+    node: reader.sizedText() as NodeId,
+    incarnation: reader.sizedText(),
+    address: reader.sizedText(),
+    epoch: reader.uint48(),
+    isJoining: reader.uint8() === 1,
+  }
+  return isValidHello(hello) ? hello : undefined
 }
 
 function isValidHello({ cluster, roster, node, incarnation, address }: Hello): boolean {

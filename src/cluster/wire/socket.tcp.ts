@@ -11,8 +11,11 @@ export type BoundSocket = {
   channelBinding(): Uint8Array
 }
 
-/** Starts connecting to `address`. With TLS, the returned socket carries the decrypted data. */
-export type Dial = (address: Address) => BoundSocket
+/**
+ * Starts connecting to an address, or to the other end of a paused tunnel. With TLS, the returned
+ * socket carries the decrypted data.
+ */
+export type Dial = (target: Address | { readonly socket: Socket }) => BoundSocket
 
 type ServerEvents = {
   /** Called when a connection is accepted. */
@@ -28,13 +31,16 @@ type ServerEvents = {
  * if the certificate and key in `tls` do not match.
  */
 export function createDial(tls: TransportTls | undefined): Dial {
-  if (tls === undefined) return (address) => withoutTls(dialTcp(address))
-  return (address) => {
-    const servername = isIP(address.host) === 0 ? { servername: address.host } : {}
+  if (tls === undefined) {
+    return (target) => withoutTls('socket' in target ? target.socket.resume() : dialTcp(target))
+  }
+  return (target) => {
+    const isHostName = 'host' in target && isIP(target.host) === 0
+    const servername = isHostName ? { servername: target.host } : {}
     // Ignore the name in the certificate. The node handshake, which is bound to this TLS session,
     // proves the peer's identity.
     const checkServerIdentity = () => undefined
-    return withTls(dialTls({ ...tlsOptions(tls), ...address, ...servername, checkServerIdentity }))
+    return withTls(dialTls({ ...tlsOptions(tls), ...target, ...servername, checkServerIdentity }))
   }
 }
 

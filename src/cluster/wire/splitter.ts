@@ -67,6 +67,11 @@ export class Splitter {
     return { length: this.#length, start }
   }
 
+  /** Returns the bytes after the last piece. Call it directly after `take` has returned a piece. */
+  takeRest(): Uint8Array {
+    return this.#readInto(new Uint8Array(this.#bufferedBytes))
+  }
+
   /** Fills `piece` with the next bytes, and frees the chunks that are fully consumed. */
   #readInto(piece: Uint8Array): Uint8Array {
     for (let filled = 0; filled < piece.length;) {

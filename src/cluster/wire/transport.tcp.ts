@@ -42,6 +42,7 @@ export class TcpTransport implements Transport {
       limits: this.#limits,
       confirm: (hello) => this.#checkMembership(hello),
       onAdmitted: ({ node, address }, host) => this.#dialers.get(node)?.peerDialedIn(address, host),
+      addressOf: (peer) => this.#dialers.get(peer)?.directRoute?.address,
     })
     this.#ticker = setInterval(() => this.#tick(), this.#limits.pingMs)
   }
@@ -111,11 +112,16 @@ export class TcpTransport implements Transport {
     return this.#dialers.get(peer)?.isUnencrypted ?? false
   }
 
+  relayTo(peer: NodeId): NodeId | undefined {
+    return this.#dialers.get(peer)?.relay
+  }
+
   #createDialer(peer: Peer): Dialer {
     return new Dialer(peer, {
       transport: this.#options,
       limits: this.#limits,
       dial: this.#dial,
+      routeTo: (relay) => this.#dialers.get(relay)?.directRoute,
       onDuplicate: () => this.#suspendConnections(),
     })
   }

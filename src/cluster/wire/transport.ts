@@ -7,7 +7,8 @@ import type { FrameCounts } from './count.ts'
  * channel arrive in the order in which they were sent.
  *
  * Every node dials each of its peers. It sends on the connections that it has dialed, and receives
- * on the connections that it has accepted.
+ * on the connections that it has accepted. If a link is cut, the connection is tunnelled through a
+ * third node, which is its *relay*.
  */
 export interface Transport {
   /**
@@ -32,6 +33,8 @@ export interface Transport {
   isConnected(peer: NodeId): boolean
   /** Reports whether the outgoing connection to `peer` is up and unencrypted. */
   isUnencrypted(peer: NodeId): boolean
+  /** Returns the relay of the outgoing connection to `peer`, if that is up and tunnelled. */
+  relayTo(peer: NodeId): NodeId | undefined
 }
 
 /** Settings and callbacks of a transport. Callbacks are called one at a time and must not throw. */
@@ -72,15 +75,25 @@ export type TransportOptions = {
    * `SLOW_PEER_FACTOR` times as long to respond, because a reconnect would add to the load.
    */
   isSlow?(peer: NodeId): boolean
+  /**
+   * Returns the members that may relay a tunnel to `peer`. Returns undefined if there must be no
+   * tunnel, which also closes an open one.
+   */
+  relaysFor?(peer: NodeId): readonly NodeId[] | undefined
+  /** Called before the first payload of each incoming connection, with its relay if it has one. */
+  onAccepted?(peer: NodeId, relay: NodeId | undefined): void
   /** Delivers a payload. The receiver owns `payload`, a view that keeps its whole buffer alive. */
   onMessage(from: NodeId, channel: Channel, payload: Uint8Array): void
   /** Called when `send` can reach `peer`. */
   onConnected(peer: NodeId): void
-  /** Called when `send` stops reaching `peer`. `reason` is text for the operator. */
-  onDisconnected(peer: NodeId, reason: string): void
   /**
-   * Called for each failed attempt to reach `peer`. The transport retries, at another address if
-   * there is one.
+   * Called when `send` stops reaching `peer`. `reason` is text for the operator. It is undefined if
+   * a tunnel is given up for the healed direct link.
+   */
+  onDisconnected(peer: NodeId, reason: string | undefined): void
+  /**
+   * Called for each failed attempt to connect directly to `peer`. The transport retries, through a
+   * relay or at another address if there is one.
    */
   onUnreachable?(peer: NodeId, reason: string, attempt: FailedAttempt): void
   /**

@@ -15,8 +15,8 @@ import {
 } from './field.ts'
 
 /**
- * A node's status report, for operators and background work. Only the disk state and the stalls
- * affect failure detection and the choice of primaries. No field affects a quorum.
+ * A node's status report, for operators and background work. Only the disk state, the stalls and
+ * the tunnels affect failure detection and the choice of primaries. No field affects a quorum.
  */
 export type Vitals = {
   /** Random id of this run of the process. */
@@ -71,7 +71,11 @@ export type Vitals = {
   readonly hasClients?: boolean | undefined
   /** Whether reads from the object store fail. Absent without a store. */
   readonly isStoreUnreadable?: boolean | undefined
+  /** The members whose connections to the node are tunnelled. Absent if there are none. */
+  readonly tunnels?: readonly IncomingTunnel[] | undefined
 }
+
+export type IncomingTunnel = { readonly from: NodeId; readonly through: NodeId }
 
 export type SettingDigest = { readonly name: string; readonly digest: string }
 
@@ -163,6 +167,7 @@ const FIELDS: Fields<Vitals> = {
   ),
   hasClients: maybe(flag, undefined),
   isStoreUnreadable: maybe(flag, undefined),
+  tunnels: maybe(list(record<IncomingTunnel>({ from: node, through: node })), undefined),
 }
 
 const knownFields = record(FIELDS)

@@ -12,13 +12,16 @@ export function registerLinkMetrics(registry: Registry, links: () => readonly Li
     name: 'aether_link_up',
     help:
       'Whether heartbeats from one member to another are acknowledged: 1 or 0. ' +
-      'Absent if the connection has not been checked.',
-    labelNames: LABELS,
+      'Absent if the connection has not been checked. ' +
+      '`through` names the node that relays the traffic of a failing link.',
+    labelNames: [...LABELS, 'through'],
     registers: [registry],
     collect() {
       this.reset()
       for (const link of links()) {
-        if (link.state !== 'unchecked') this.set(labelsOf(link), Number(link.state === 'up'))
+        const { state, through } = link
+        if (state === 'unchecked') continue
+        this.set({ ...labelsOf(link), ...(through && { through }) }, Number(state === 'up'))
       }
     },
   })

@@ -69,6 +69,9 @@ test('a dead member of three may be removed, a live one then not', () => {
     reachable: ['n1'],
   })
   expect(removalRefusal(three, observe('n1', 'n2 n3'), 'n1' as NodeId)).toBeUndefined()
+  const throughN3 = { ...observe('n1', 'n2 n3'), isTunnelled: (peer) => peer === 'n2' }
+  expect(removalRefusal(three, throughN3, 'n3' as NodeId)?.kind).toBe('would-lose-quorum')
+  expect(removalRefusal(three, throughN3, 'n2' as NodeId)).toBeUndefined()
 })
 
 test('the last voter and strangers are not removed, a learner always may be', () => {

@@ -80,3 +80,19 @@ test('nobody is a relay whose last word is out of date', () => {
   own.step({ kind: 'tick', elapsedMs: 40 })
   expect(own.relaysTo(n3)).toEqual([])
 })
+
+test('a tunnel makes a member up, but no relay and no voter', () => {
+  const own = detector([n1, n2, n3], { n2: [n1, n3, n4], n3: [n1, n2, n4], n4: [n1, n2, n3] })
+  expect([own.tunnelRelaysTo(n3), own.isFitToVote(n4)]).toEqual([[n2, n4], true])
+  own.step({ kind: 'accepted', peer: n4, relay: n2 })
+  own.step({ kind: 'tick', elapsedMs: 50 })
+  expect([own.tunnelRelaysTo(n3), own.isFitToVote(n4)]).toEqual([[n2], false])
+  expect(own.health().map(({ state }) => state)).toEqual(['up', 'up', 'up', 'up'])
+})
+
+test('a node that reaches a majority only through tunnels is down, and may have none', () => {
+  const own = detector([n1, n2, n3], { n2: [n1, n3], n3: [n1, n2], n4: [n1, n2, n3] })
+  for (const peer of [n2, n3]) own.step({ kind: 'accepted', peer, relay: n4 })
+  own.step({ kind: 'tick', elapsedMs: 50 })
+  expect([own.health()[0].state, own.tunnelRelaysTo(n2)]).toEqual(['down', undefined])
+})

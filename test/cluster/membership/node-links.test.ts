@@ -20,6 +20,7 @@ function linksAtC(hears: Record<string, string[]>, { clear = '', vitals = undefi
     members: NODES.map((id) => ({ id, address: `${id}.test:8090` })),
     health: detector.health(),
     hears: (listener, sender) => detector.hears(listener, sender),
+    relayOf: (listener, sender) => detector.relayOf(listener, sender),
     linkTo: (to, address) => {
       const state = detector.hasContactWith(to) ? 'up' : 'failing'
       return { from: 'c', to, address, isEncrypted: to !== clear, state }
@@ -36,6 +37,14 @@ test('the third node names a cut between the two others', () => {
   expect(failing(linksAtC({ a: ['c'], b: ['c'] }))).toEqual([
     'a to b.test:8090',
     'b to a.test:8090',
+  ])
+})
+
+test('a tunnelled link still fails, and names its relay', () => {
+  const vitals = { tunnels: [{ from: 'b', through: 'c' }] }
+  const links = linksAtC({ a: ['b', 'c'], b: ['a', 'c'] }, { vitals })
+  expect(links.filter(({ state }) => state !== 'up')).toMatchObject([
+    { from: 'b', to: 'a', state: 'failing', through: 'c' },
   ])
 })
 

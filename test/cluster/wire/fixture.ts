@@ -1,4 +1,6 @@
 import { EventEmitter, once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import {
@@ -11,6 +13,7 @@ import {
   type Hello,
   type Peer,
   type TransportOptions,
+  type TransportTls,
 } from '../../../src/cluster/wire/index.ts'
 import { TcpTransport } from '../../../src/cluster/wire/transport.tcp.ts'
 
@@ -100,5 +103,15 @@ export class TestNode {
   #note(entry: string): void {
     this.log.push(entry)
     this.#events.emit('note')
+  }
+}
+
+export function tlsOf(name: string): TransportTls {
+  const file = (ending: string) =>
+    readFileSync(join(import.meta.dirname, '../../support/fixture/tls', `${ending}`))
+  return {
+    certificate: file(`${name}.pem`),
+    key: file(`${name}.key`),
+    authority: file(name === 'node' ? 'authority.pem' : `${name}.pem`),
   }
 }

@@ -1,11 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { connect as connectTcp } from 'node:net'
-import { join } from 'node:path'
 import { connect as connectTls, createServer } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
 import type { TransportTls } from '../../../src/cluster/wire/index.ts'
-import { QUICK, TestNode } from './fixture.ts'
+import { QUICK, TestNode, tlsOf } from './fixture.ts'
 import { Middleman } from './middleman.ts'
 
 const TLS = tlsOf('node')
@@ -154,14 +152,4 @@ async function started(
   })
   open.push(node.transport)
   return node.start()
-}
-
-function tlsOf(name: string): TransportTls {
-  const file = (ending: string) =>
-    readFileSync(join(import.meta.dirname, '../../support/fixture/tls', `${ending}`))
-  return {
-    certificate: file(`${name}.pem`),
-    key: file(`${name}.key`),
-    authority: file(name === 'node' ? 'authority.pem' : `${name}.pem`),
-  }
 }

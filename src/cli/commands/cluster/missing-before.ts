@@ -32,7 +32,7 @@ export class MissingBefore {
     return {
       allowsUnderReplicatedChunks: removed.length > 0 || hasMissingChunks,
       outage: (outage) => hasOutage(firstStatus, outage),
-      link: (link) => hasFailingLink(firstStatus, link),
+      link: (link) => isTolerableLink(firstStatus, link),
       allowsMissingChunks: (member) => this.#hasOnlyTolerableMissingChunks(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
@@ -69,8 +69,18 @@ function hasOutage({ serviceOutages = [] }: ClusterStatus, { service, node }: Ou
   return serviceOutages.some((outage) => outage.service === service && outage.node === node)
 }
 
-function hasFailingLink({ links = [] }: ClusterStatus, { service, from, to }: Link): boolean {
+/**
+ * Reports whether the link was already failing. Among three voters, a tunnel between two of them is
+ * not tolerable, because they lose their quorum while the third restarts.
+ */
+function isTolerableLink(before: ClusterStatus, { service, from, to }: Link): boolean {
+  const { links = [], members } = before
+  const needsRelay = service === undefined && members.filter(isVoter).length <= 3
   return links
-    .filter(({ state }) => state === 'failing')
+    .filter(({ state, through }) => state === 'failing' && !(needsRelay && through))
     .some((link) => link.service === service && link.from === from && link.to === to)
+}
+
+function isVoter({ role }: Member): boolean {
+  return role === 'voter'
 }

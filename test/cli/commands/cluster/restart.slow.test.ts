@@ -273,6 +273,14 @@ test('a link that fails after a restart ends it, and one that failed before does
   expect(stdout).toContain('warning: caching on n2 cannot reach n1 at n1:18080; continuing')
 })
 
+test('no node of three is restarted while one relays for the others', async () => {
+  const link = { from: 'n2', to: 'n1', address: 'n1:8090', isEncrypted: true, through: 'n3' }
+  const cluster = Object.assign(new Cluster(), { links: [{ ...link, state: 'failing' }] })
+  const { exitCode, stderr } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([1, 0])
+  expect(stderr).toContain('n2 cannot reach n1 at n1:8090, so its traffic goes through n3')
+})
+
 test('the replicas of a removed member only cause a warning', async () => {
   const cluster = Object.assign(new Cluster(), { underReplicated: 600, removed: ['n4'] })
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
