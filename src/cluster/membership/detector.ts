@@ -29,8 +29,12 @@ import { quorum } from '../rabia/index.ts'
 import type { Heartbeat, Vitals } from '../wire/index.ts'
 import type { DetectorEffect, DetectorInput } from './detector-step.ts'
 import type { MemberHealth, MemberState } from './member-health.ts'
-import { SilenceLimit } from './silence-limit.ts'
-import { SlowDisk } from './slow-disk.ts'
+import {
+  advanceSteadyWait,
+  restartSteadyWait,
+  type WatchedMember,
+  watchMember,
+} from './watched-member.ts'
 import { type DiskWaits, Withdrawal } from './withdrawal.ts'
 
 export class Detector {
@@ -184,17 +188,7 @@ export class Detector {
       if (!members.includes(id)) this.#members.delete(id)
     }
     for (const id of members) {
-      if (this.#members.has(id)) continue
-      this.#members.set(id, {
-        hearing: new SilenceLimit(this.#nowMs),
-        lastHeartbeat: undefined,
-        relay: undefined,
-        disk: new SlowDisk(),
-        state: 'up',
-        stateSinceMs: this.#nowMs,
-        upSinceMs: this.#nowMs,
-        steadyAfterMs: STEADY_MS,
-      })
+      if (!this.#members.has(id)) this.#members.set(id, watchMember(this.#nowMs))
     }
   }
 
@@ -314,23 +308,12 @@ export class Detector {
         member.stateSinceMs = this.#nowMs
       }
     }
-    for (const member of this.#members.values()) {
-      const isUnsteady = member.state === 'down' || member.state === 'leaving'
-      if (isUnsteady) member.upSinceMs = this.#nowMs
-      else if (this.#nowMs - member.upSinceMs >= BACKOFF_RESET_MS) member.steadyAfterMs = STEADY_MS
-    }
+    for (const member of this.#members.values()) advanceSteadyWait(member, this.#nowMs)
     return effects
   }
 
-  /**
-   * Restarts the wait until the member is steady. The wait doubles, unless this is still the same
-   * failure (`SAME_FAILURE_MS`) or a planned stop.
-   */
   #recordFailure(id: NodeId, member: WatchedMember): void {
-    const isNew = this.#nowMs - member.upSinceMs >= SAME_FAILURE_MS
-    if (isNew && !this.#announcesStop(id))
-      member.steadyAfterMs = Math.min(2 * member.steadyAfterMs, STEADY_MAX_MS)
-    member.upSinceMs = this.#nowMs
+    restartSteadyWait(member, this.#nowMs, this.#announcesStop(id))
   }
 
   #stateOf(id: NodeId, votersWithoutContact: number): MemberState {
@@ -404,33 +387,6 @@ export class Detector {
   }
 }
 
-type WatchedMember = {
-  readonly hearing: SilenceLimit
-  readonly disk: SlowDisk
-  /** The content of the member's last heartbeat. */
-  lastHeartbeat:
-    | {
-        readonly atMs: number
-        readonly hears: ReadonlySet<NodeId>
-        readonly steady: ReadonlySet<NodeId>
-        readonly isLeaving: boolean
-        readonly progress: Progress
-        readonly vitals: Vitals | undefined
-      }
-    | undefined
-  /** The relay of the member's last connection to this node; undefined if that was direct. */
-  relay: NodeId | undefined
-  state: MemberState
-  stateSinceMs: number
-  /**
-   * Start of the current period in which the member was neither down nor leaving, and had no other
-   * failure such as a slow disk.
-   */
-  upSinceMs: number
-  /** Time for which the member must be up to count as steady. */
-  steadyAfterMs: number
-}
-
 const NOBODY: readonly NodeId[] = []
 
 /** Heartbeat interval. Heartbeats are cheap, and many fit into the failure timeout. */
@@ -447,18 +403,3 @@ const CONTACT_PROOF_MS = 1_000
  * detection on a busy machine, and a higher limit would count this node's stalls as silence.
  */
 const TICK_TIME_MAX_MS = 200
-
-/** Initial wait until a member is steady, about the duration of a start. Doubles on failure. */
-const STEADY_MS = 3_000
-
-/**
- * A member that goes down again within this time counts as the same failure, because not all nodes
- * have noticed its recovery yet.
- */
-const SAME_FAILURE_MS = 1_000
-
-/** Upper limit of the wait. A flapping node gets its roles back at most once a minute. */
-const STEADY_MAX_MS = 60_000
-
-/** Failure-free time after which the wait is reset to `STEADY_MS`. */
-const BACKOFF_RESET_MS = 300_000
