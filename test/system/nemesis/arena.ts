@@ -99,6 +99,15 @@ export class Arena {
     return JSON.parse(body) as ClusterStatus
   }
 
+  /** Waits until `id` sees so many tunnels between nodes, and no other failing link between them. */
+  async untilTunnels(id: string, count: number): Promise<void> {
+    const isWanted = ({ links }) => {
+      const failing = links.filter(({ service, state }) => !service && state === 'failing')
+      return failing.length === count && failing.every(({ through }) => through !== undefined)
+    }
+    await this.until(id, isWanted, SETTLE_MS + RETURN_MS_MAX)
+  }
+
   /** Polls what `id` knows until it is as wanted; rejects with it when that takes too long. */
   async until(
     id: string,
@@ -271,6 +280,9 @@ const PASSING = new Set([
 
 /** Far above what anything takes, so that a busy machine fails nothing. */
 const SETTLE_MS = 45_000
+
+/** How long a link that has failed again and again is probed before it gets its traffic back. */
+const RETURN_MS_MAX = 70_000
 
 /** The same for moving all partitions. */
 const MOVES_MS = 150_000

@@ -10,6 +10,8 @@ export const STEP_KINDS = [
   'split',
   'bridge',
   'one-way',
+  'cut-link',
+  'cut-link-one-way',
   'deaf',
   'mute',
   'delay',

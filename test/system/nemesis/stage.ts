@@ -24,6 +24,8 @@ const STEPS: Readonly<Record<StepKind, (act: Act) => Promise<void>>> = {
   // The first one sees both sides.
   bridge: (act) => act.cut(halves(act.order.slice(1))),
   'one-way': (act) => act.lose(act.order.slice(0, 1), act.order.slice(1, 2)),
+  'cut-link': (act) => act.cutLink('setBoth', 'cut'),
+  'cut-link-one-way': (act) => act.cutLink('set', 'loss'),
   deaf: (act) => act.lose(act.order.slice(1), act.order.slice(0, 1)),
   mute: (act) => act.lose(act.order.slice(0, 1), act.order.slice(1)),
   delay: (act) =>
@@ -86,6 +88,16 @@ class Act {
       for (const b of to) this.#arena.proxy.set(a, b, { kind: 'loss' })
     }
     await this.#hold()
+  }
+
+  /** Lasts until the two nodes have tunnels, and then until they have given them up. */
+  async cutLink(directions: 'set' | 'setBoth', kind: 'cut' | 'loss'): Promise<void> {
+    const [a = '', b = ''] = this.order
+    this.#arena.proxy[directions](a, b, { kind })
+    await this.#arena.untilTunnels(a, 2)
+    await this.#hold()
+    this.#arena.proxy.heal()
+    await this.#arena.untilTunnels(a, 0)
   }
 
   async degrade(some: readonly string[], fault: LinkFault): Promise<void> {

@@ -13,6 +13,11 @@ export class VirtualNetwork {
   readonly isolated = new Set<string>()
   /** Two addresses between which nothing gets through. */
   cut: readonly string[] = []
+  /**
+   * Drops what `from` sends on the connections that it dials to `to`: everything, or only large
+   * packets and what follows them. Connections in the other direction work.
+   */
+  firewall: { from: string; to: string; drops: 'all' | 'large' } | undefined
   /** Of 1: how many packets arrive with a flipped bit. */
   corruption = 0
   deliveredBytes = 0
@@ -37,10 +42,12 @@ export class VirtualNetwork {
   dial(process: VirtualProcess, { host, port }: Address): VirtualSocket {
     const socket = this.#open(process, { host, port })
     socket.connecting = true
+    socket.isDialed = true
     const attempt = () => {
       if (socket.isDestroyed) return
       const server = this.#servers.get(host)
-      if (!this.reaches(process.host.address, host)) process.after(REPEAT_US, attempt)
+      const from = process.host.address
+      if (!this.reaches(from, host) || this.drops(from, host, 0)) process.after(REPEAT_US, attempt)
       else if (server?.isListening) this.#accept(server, socket)
       else socket.emit('error', failure('ECONNREFUSED', host))
     }
@@ -59,6 +66,12 @@ export class VirtualNetwork {
   reaches(from: string, to: string): boolean {
     if (this.cut.includes(from) && this.cut.includes(to)) return false
     return !this.isolated.has(from) && !this.isolated.has(to)
+  }
+
+  /** Whether the firewall drops a packet of a connection that `from` has dialed. */
+  drops(from: string, to: string, sizeBytes: number): boolean {
+    if (this.firewall?.from !== from || this.firewall.to !== to) return false
+    return this.firewall.drops === 'all' || sizeBytes > MTU_BYTES
   }
 
   latencyUs(sizeBytes = 0): number {
@@ -99,7 +112,6 @@ export function flipBit(bytes: Uint8Array, random: Random): void {
  */
 export function startVirtualTls({ socket }: { socket: VirtualSocket }): VirtualSocket {
   socket.write(Uint8Array.of(TLS_FIRST_BYTE))
-  socket.uncork()
   socket.hasTls = true
   return socket
 }
@@ -113,6 +125,8 @@ export function virtualTlsServer(): EventEmitter {
 }
 
 const BAD_RECORD = failure('ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC', 'TLS')
+
+const MTU_BYTES = 1_500
 
 /** TCP repeats what was not acknowledged. */
 const REPEAT_US = 200 * MILLISECOND
@@ -151,13 +165,14 @@ class VirtualSocket extends EventEmitter {
   readonly remotePort: number
   writableNeedDrain = false
   connecting = false
+  isDialed = false
   hasTls = false
   isDestroyed = false
   readonly #network: VirtualNetwork
   #peer: VirtualSocket | undefined
   /** What was written and has not arrived, the end last. */
   #packets: (Buffer | 'end')[] = []
-  #corked: Uint8Array[] = []
+  #corked: Uint8Array[] | undefined
   #isSending = false
 
   constructor(network: VirtualNetwork, process: VirtualProcess, remote: Address) {
@@ -180,6 +195,10 @@ class VirtualSocket extends EventEmitter {
     return this
   }
 
+  resume(): this {
+    return this
+  }
+
   /** Only the first packet of TLS is put back, which `virtualTlsServer` does not need. */
   unshift(): void {}
 
@@ -187,14 +206,19 @@ class VirtualSocket extends EventEmitter {
     return Buffer.alloc(length)
   }
 
-  cork(): void {}
+  cork(): void {
+    this.#corked = []
+  }
 
-  write(bytes: Uint8Array): void {
-    this.#corked.push(bytes)
+  write(bytes: Uint8Array): boolean {
+    if (this.#corked === undefined) this.#send(Buffer.from(bytes))
+    else this.#corked.push(bytes)
+    return true
   }
 
   uncork(): void {
-    this.#send(Buffer.concat(this.#corked.splice(0)))
+    this.#send(Buffer.concat(this.#corked ?? []))
+    this.#corked = undefined
   }
 
   end(): void {
@@ -236,8 +260,16 @@ class VirtualSocket extends EventEmitter {
     peer.process.after(delayUs, () => this.#deliver(peer, slowUs === undefined ? count : 1))
   }
 
+  get #isReached(): boolean {
+    const ends = [this.process.host.address, this.remoteAddress] as const
+    const isDropped = ({ length }: { length: number }) => this.#network.drops(...ends, length)
+    return this.#network.reaches(...ends) && !(this.isDialed && this.#packets.some(isDropped))
+  }
+
   #deliver(peer: VirtualSocket, count: number): void {
-    const isReached = this.#network.reaches(this.process.host.address, this.remoteAddress)
+    const isReached = this.#isReached
+    // A relay has no TLS with the far end, but the near end would notice the damage.
+    const hasTls = peer.hasTls || this.hasTls
     // The kernel has gone on receiving while the process was waiting for a slow CPU.
     const arrived = peer.process.host.cpu ? this.#packets.length : count
     for (const packet of this.#packets.splice(0, isReached ? arrived : 0)) {
@@ -245,7 +277,7 @@ class VirtualSocket extends EventEmitter {
       this.#network.deliveredBytes += packet.length
       for (const { host } of [this.process, peer.process]) host.cpu?.chargeBytes(packet.length)
       if (packet === 'end') peer.emit('end')
-      else if (this.#network.damages(packet) && peer.hasTls) peer.emit('error', BAD_RECORD)
+      else if (this.#network.damages(packet) && hasTls) peer.emit('error', BAD_RECORD)
       else peer.emit('data', packet)
     }
     this.#isSending = false

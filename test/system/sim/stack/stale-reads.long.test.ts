@@ -112,7 +112,7 @@ test('an isolated node serves what it has, and only until it is ready again', ()
     await expectCatchUp(isolated)
   }))
 
-test('a node whose link to a primary is cut asks that primary through the third', () =>
+test('until its tunnel opens, a node asks a primary behind a cut link through the third', () =>
   onThreeNodes(async ({ network }, writer, reader) => {
     network.cut = [writer.address, reader.address]
     await sleep(5_000)

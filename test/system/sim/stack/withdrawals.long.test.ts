@@ -20,7 +20,7 @@ const KINDS = {
   async 'cut-link'({ site, victim, random }) {
     const other = random.pick(site.machines.filter((machine) => machine !== victim))
     site.network.cut = [victim.address, other.address]
-    await sleep(random.skewed(500, 10_000))
+    await sleep(random.skewed(500, 30_000))
     site.network.cut = []
   },
   async 'full-disk'({ victim, random }) {

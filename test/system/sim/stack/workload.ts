@@ -71,7 +71,7 @@ export class Workload {
   }
 }
 
-async function storeRecord({ map }: Cluster, name: string): Promise<Item | undefined> {
+export async function storeRecord({ map }: Cluster, name: string): Promise<Item | undefined> {
   const put = { kind: 'put', sortKey: SORT_KEY, value: utf8(name) } as const
   const written = await map.space(SPACE).write(name, [put], { requestId: name as RequestId })
   if (!written.ok) return undefined
@@ -80,7 +80,7 @@ async function storeRecord({ map }: Cluster, name: string): Promise<Item | undef
   return { kind: 'record', name, partition, key }
 }
 
-async function storeBlob({ blobs }: Cluster, name: string): Promise<Item | undefined> {
+export async function storeBlob({ blobs }: Cluster, name: string): Promise<Item | undefined> {
   async function* bytes() {
     yield Buffer.alloc(INLINE_BLOB_BYTES_MAX + 1, `${name};`)
   }
