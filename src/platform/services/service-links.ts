@@ -74,7 +74,9 @@ export class ServiceLinks {
         const report = from.reported.find(({ node }) => node === to)
         if (report === undefined) return [{ ...link, state: 'unchecked' }]
         if (report.failure === undefined) return [{ ...link, state: 'up' }]
-        return [{ ...link, state: 'failing', failure: report.failure, effect: from.effect }]
+        const { failure, through } = report
+        const consequence = through === undefined ? { effect: from.effect } : { through }
+        return [{ ...link, state: 'failing', failure, ...consequence }]
       }),
     )
   }

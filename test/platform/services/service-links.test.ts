@@ -61,6 +61,14 @@ test('links of an old version are named as clear and unchecked, unless certifica
   expect(describeLinks(status())).toEqual(['links: 0 up, 6 not checked, all encrypted'])
 })
 
+test('a link through a third node stays failing, but nothing fails by it', () => {
+  const { facts, status } = clusterWith({ current: NEW })
+  const [report] = facts.reports[0].host.services.caching.links
+  Object.assign(report, { failure: 'it is not responding', through: 'c' })
+  expect(status().links[0]).toMatchObject({ to: 'b', state: 'failing', through: 'c' })
+  expect(describeLinks(status())).toEqual([expect.stringMatching(/FAILING.* through c$/)])
+})
+
 test('a failing link is named with its hosts, its port and what fails by it', () => {
   const { facts, status, doctor } = clusterWith({ current: NEW })
   expect(describeLinks(status())).toEqual(['links: 6 up, all encrypted'])

@@ -5,6 +5,8 @@ import type { Network } from './network.ts'
 export type Fault = {
   /** The cluster has to get over it by itself, so its minute begins with the fault. */
   readonly staysForGood?: true
+  /** Traffic goes through the third host, so requests succeed while it lasts. */
+  readonly isBypassed?: true
   begin(network: Network, victim: string): Promise<void>
   end(network: Network, victim: string): Promise<void>
 }
@@ -35,6 +37,7 @@ export const FAULTS = {
   },
 
   'cut-link': {
+    isBypassed: true,
     begin: (network, victim) => network.isolate([victim, neighbourOf(victim)], true),
     end: (network, victim) => network.isolate([victim, neighbourOf(victim)], false),
   },

@@ -6,6 +6,7 @@
  * 2. Whenever requests keep failing, the status of some node names a host with the fault.
  * 3. Deploys through the balancer succeed again while the fault lasts.
  * 4. Within a minute of its end all requests succeed, and every node says `strength: full`.
+ * 5. No request fails that begins 20 seconds after a single link was cut, nor when it heals.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -97,6 +98,8 @@ async function inject(fault: Fault, victim: string, bed: TestBed, load: Load): P
       if (unexplainedMs(outage, explainedAtMs) > NOTICED_MS) problems.push(`unexplained: ${said}`)
       const isLate = outage.toMs > fromMs + NOTICED_MS && outage.fromMs < toMs - NOTICED_MS / 2
       if (name === THROUGH_BALANCER && isLate) problems.push(`not taken out: ${said}`)
+      const isAfterNotice = outage.toMs > fromMs + NOTICED_MS
+      if (fault.isBypassed && isAfterNotice) problems.push(`not bypassed: ${said}`)
     }
   }
   return problems
