@@ -57,8 +57,11 @@ export interface Engine {
   removed: ((reason: Removal, entry: Entry) => void) | undefined
   /** Changes the bounds. Keeps the entries that still fit. */
   configure(bounds: Bounds): void
-  /** Returns the entry for `key` and marks it as used, or returns 0 if there is none. */
-  find(key: Span): Entry
+  /**
+   * Returns the entry for `key` and marks it as used, or returns 0 if there is none. Only a read
+   * counts as a hit or miss.
+   */
+  find(key: Span, isRead?: boolean): Entry
   /** Looks up an entry like `find`, without affecting statistics or the eviction order. */
   peek(key: Span): Entry
   kindOf(entry: Entry): Kind

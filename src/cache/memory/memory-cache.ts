@@ -90,12 +90,12 @@ export class MemoryCache implements Engine {
     this.#content.enforceBounds(0)
   }
 
-  find(key: Span): Entry {
+  find(key: Span, isRead = true): Entry {
     const entry = this.peek(key)
     if (entry === 0) {
-      this.#counts.misses++
+      if (isRead) this.#counts.misses++
     } else {
-      this.#counts.hits++
+      if (isRead) this.#counts.hits++
       this.#content.used(entry)
     }
     return entry

@@ -25,7 +25,7 @@ function claim(client: Client): undefined {
   const [key, owner] = [decodeLatin1(client.arg(1)), decodeUtf8(client.arg(2))]
   const entry = cache.engine.peek(client.arg(1))
   if (entry !== 0) {
-    const found = client.find(client.arg(1))
+    const found = client.find(client.arg(1), STRING, true)
     if (found !== undefined) reply.value(cache.engine, found)
     return
   }

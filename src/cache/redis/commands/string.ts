@@ -117,10 +117,10 @@ function get(client: Client): undefined {
 
 /**
  * Replies with the value of the first key, or null. Returns the entry, 0 if the key is missing, or
- * undefined after an error reply.
+ * undefined after an error reply. This is a read, even if the command also writes.
  */
 function replyValue(client: Client): number | undefined {
-  const entry = client.find(client.arg(1))
+  const entry = client.find(client.arg(1), STRING, true)
   if (entry === undefined) return undefined
   if (entry === 0) client.reply.null()
   else client.reply.value(client.cache.engine, entry)

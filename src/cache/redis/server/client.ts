@@ -76,6 +76,8 @@ export class Client {
   /** The last command that this process served. */
   command: CommandSpec<Client> | undefined
   subcommand = ''
+  /** Whether the running command writes. As in Redis, its lookups are neither hits nor misses. */
+  isWriting = false
   activeMs: number
   /** The CLIENT REPLY mode. Each request advances `skip-next` to `skip`, and `skip` to `on`. */
   replyMode: 'on' | 'off' | 'skip' | 'skip-next' = 'on'
@@ -215,9 +217,9 @@ export class Client {
    * Returns the key's entry, or 0 if the key is missing. Replies with an error and returns
    * undefined if the entry is not of the given kind.
    */
-  find(key: Span, kind = STRING): Entry | undefined {
+  find(key: Span, kind = STRING, isRead = !this.isWriting): Entry | undefined {
     const { engine } = this.cache
-    const entry = engine.find(key)
+    const entry = engine.find(key, isRead)
     if (entry === 0 || engine.kindOf(entry) === kind) return entry
     this.reply.error(WRONG_TYPE)
     return undefined

@@ -205,6 +205,7 @@ export class Service implements ServerState<Client> {
   #run(client: Client, command: Command | undefined): void {
     const { reply } = client
     const start = reply.size
+    client.isWriting = command?.isWrite === true
     try {
       command?.run(client)
     } catch (cause) {
@@ -264,6 +265,7 @@ const NAMES = new Map([...BY_NAME].map(([name, command]) => [command, name]))
 function runInScript(client: Client, command: Command): void {
   const { reply } = client
   reply.begin()
+  client.isWriting = command.isWrite === true
   command.run(client)
   reply.finish()
 }

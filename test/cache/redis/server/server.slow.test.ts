@@ -136,6 +136,20 @@ test('INFO tells monitors of the memory and how the caches are used', async () =
   expect(await client.ask('info', 'memory')).toMatch(/used_memory:1\d{3} .* maxmemory:67108864/)
 })
 
+test('only reads count as hits and misses, also in a transaction or script', async () => {
+  const counts = async () =>
+    (await client.ask('info', 'stats')).match(/(?<=keyspace_(hits|misses):)\d+/g).map(Number)
+  const [hits, misses] = await counts()
+  for (const write of ['hset h f 1', 'hset h f 2', 'incr n', 'multi', 'sadd s a', 'exec']) {
+    await client.ask(...write.split(' '))
+  }
+  await client.ask('eval', "return redis.call('hset', KEYS[1], 'f', '3')", '1', 'h')
+  expect(await counts()).toEqual([hits, misses])
+  await client.ask('hget', 'h', 'f')
+  await client.ask('getdel', 'absent')
+  expect(await counts()).toEqual([hits + 1, misses + 1])
+})
+
 test('INFO and CLIENT INFO have the fields that common clients read', async () => {
   const info = await client.ask('info')
   const fields = `redis_version run_id uptime_in_seconds uptime_in_days connected_clients maxclients
