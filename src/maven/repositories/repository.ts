@@ -15,21 +15,22 @@ export type Repository = Member | GroupRepository
 export type Member = HostedRepository | ProxyRepository
 
 /** The settings that decide which versions and files a cleanup keeps. */
-export type CleanupRules = Pick<
-  SettingsOf<'hosted'>,
-  | 'keepVersions'
-  | 'keepAge'
-  | 'keepUsed'
-  | 'keepFinalReleases'
-  | 'keepMatching'
-  | 'keepFilesAge'
-  | 'keepFilesUsed'
-  | 'dropReleasedSnapshots'
-  | 'releasedSnapshotGrace'
-  | 'snapshotBuildsMax'
-  | 'cleanupInclude'
-  | 'cleanupExclude'
->
+export type CleanupRules = Pick<SettingsOf<'hosted'>, (typeof CLEANUP_RULE_NAMES)[number]>
+
+export const CLEANUP_RULE_NAMES = [
+  'keepVersions',
+  'keepAge',
+  'keepUsed',
+  'keepFinalReleases',
+  'keepMatching',
+  'keepFilesAge',
+  'keepFilesUsed',
+  'dropReleasedSnapshots',
+  'releasedSnapshotGrace',
+  'snapshotBuildsMax',
+  'cleanupInclude',
+  'cleanupExclude',
+] as const
 
 export type HostedRepository = SettingsOf<'hosted'> & {
   readonly name: string

@@ -122,7 +122,9 @@ export async function repoSet(
   const report = before && reportMembers(name, before, after.members ?? [])
   const lines = [...(report?.lines ?? []), tableOf([after])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule]) && !after.readOnly) {
-    lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
+    lines.push(
+      `Cleanup runs within ten minutes, and then daily. To run it now: aether repo cleanup ${shellWord(name)}`,
+    )
   }
   if (settings.value['snapshotBuildsMax']) {
     lines.push(

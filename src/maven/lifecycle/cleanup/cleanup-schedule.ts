@@ -1,7 +1,12 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
-import type { HostedRepository, Member, Repositories } from '../../repositories/repository.ts'
+import {
+  CLEANUP_RULE_NAMES,
+  type HostedRepository,
+  type Member,
+  type Repositories,
+} from '../../repositories/repository.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -25,6 +30,8 @@ type LastRun = {
   readonly startedMs: number
   readonly isFinished: boolean
   readonly sinceMs?: number | undefined
+  /** The rules that it has applied, as JSON. Absent if 0.12.0 or older has run it. */
+  readonly rules?: string | undefined
 }
 
 type Plan<Kind> = {
@@ -58,7 +65,10 @@ function changeableOf(repositories: Repositories): readonly HostedRepository[] {
  */
 const RETRY_MS = 60 * 60_000
 
-/** Runs each repository's cleanup at an interval, on the first node that finds it due. */
+/**
+ * Runs each repository's cleanup at an interval and when its rules have changed, on the first node
+ * that finds it due.
+ */
 export class CleanupSchedule<Kind extends Member> {
   readonly #parts: CleanupScheduleParts<Kind>
   readonly #plan: Plan<Kind>
@@ -90,12 +100,13 @@ export class CleanupSchedule<Kind extends Member> {
         sortKey,
       )
       const startedMs = store.nowMs()
-      const newRun = { startedMs, isFinished: false, sinceMs: 0 }
+      const rules = JSON.stringify(repository, [...CLEANUP_RULE_NAMES])
+      const newRun = { startedMs, isFinished: false, sinceMs: 0, rules }
       if (isStopping()) break
       const latestRun = await lastRunEntry.update((last) => {
         const sinceMs = last?.isFinished ? last.startedMs : last?.sinceMs
         newRun.sinceMs = Math.min(sinceMs ?? startedMs, startedMs - intervalMs)
-        return isDue(last, startedMs, intervalMs) ? newRun : undefined
+        return isDue(last, newRun, intervalMs) ? newRun : undefined
       })
       if (!latestRun.ok) {
         failures.push(`${name}: ${latestRun.error.detail}`)
@@ -113,7 +124,7 @@ export class CleanupSchedule<Kind extends Member> {
   async #run(
     repository: Kind,
     lastRunEntry: JsonEntry<LastRun>,
-    { startedMs, sinceMs = 0 }: LastRun,
+    { startedMs, sinceMs = 0, rules }: LastRun,
     isStopping: () => boolean,
   ): Promise<void> {
     const { repositories, run } = this.#parts
@@ -121,12 +132,12 @@ export class CleanupSchedule<Kind extends Member> {
     const settings = JSON.stringify(repositories.settings[name])
     const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
     const done = await run(repository, () => isStopping() || hasChanged(), sinceMs)
-    if (done.ok) await lastRunEntry.update(() => ({ startedMs, isFinished: true }))
+    if (done.ok) await lastRunEntry.update(() => ({ startedMs, isFinished: true, rules }))
     else this.#lastFailures.set(name, { startedMs, detail: done.error.detail })
   }
 }
 
-function isDue(last: LastRun | undefined, nowMs: number, intervalMs: number): boolean {
-  if (last === undefined) return true
-  return Math.abs(nowMs - last.startedMs) >= (last.isFinished ? intervalMs : RETRY_MS)
+function isDue(last: LastRun | undefined, next: LastRun, intervalMs: number): boolean {
+  if (last === undefined || last.rules !== next.rules) return true
+  return Math.abs(next.startedMs - last.startedMs) >= (last.isFinished ? intervalMs : RETRY_MS)
 }

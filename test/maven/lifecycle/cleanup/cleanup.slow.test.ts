@@ -112,6 +112,20 @@ test('of several nodes one runs it each day, and again an hour after a failure',
   expect(failing).toEqual([1, 1, 0, 0, 0])
 })
 
+test('changed rules run at the next poll, and other settings wait for the day', async () => {
+  const { store } = await openLifecycle()
+  let repository = { name: 'releases', keepVersions: 5 }
+  const repositories = { hosted: () => [repository], proxies: () => [], settings: {} }
+  const kept = []
+  const run = async ({ keepVersions }) => ({ ok: true, value: kept.push(keepVersions) })
+  const schedule = new CleanupSchedule({ store, repositories, run }, DAILY_RULES)
+  for (const change of [{}, { quota: 1 }, { keepVersions: 3 }, {}]) {
+    repository = { ...repository, ...change }
+    await schedule.poll(() => false)
+  }
+  expect(kept).toEqual([5, 3])
+})
+
 test('the newest of any versions are those with fewer than so many above them', async () => {
   const versions = fc.uniqueArray(anyVersion, { maxLength: 30 })
   await fc.assert(
