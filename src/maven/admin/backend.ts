@@ -72,7 +72,10 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     remotes: () => proxies.status(),
     async testUpstream({ name }: { name: string }) {
       const proxy = await findProxy(registry, repositories, name)
-      return proxy.ok ? ok(await testConnection(parts, proxy.value)) : proxy
+      if (!proxy.ok) return proxy
+      const test = await testConnection(parts, proxy.value)
+      if (test.result !== 'offline') proxies.recordTest(proxy.value, test)
+      return ok(test)
     },
     async resetUpstream({ name }: { name: string }) {
       const proxy = await findProxy(registry, repositories, name)

@@ -1,6 +1,4 @@
-/**
- * Tests whether this node can reach an upstream, without affecting its circuit breaker or status.
- */
+/** Tests whether this node can reach an upstream, without affecting its circuit breaker. */
 
 import type { UpstreamTest } from '../../api-types/repositories.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -64,6 +62,8 @@ const CAUSES = {
 
 type Cause = keyof typeof CAUSES
 
+export type ConnectionTest = UpstreamTest & { readonly cause?: Cause }
+
 const CAUSE_BY_REMOTE_CAUSE: Readonly<Record<RemoteCause, Cause>> = {
   dns: 'dns',
   unreachable: 'connection',
@@ -86,7 +86,7 @@ const CAUSE_BY_REMOTE_CAUSE: Readonly<Record<RemoteCause, Cause>> = {
 export function testConnection(
   parts: ConnectionTestParts,
   proxy: ProxyRepository,
-): Promise<UpstreamTest> {
+): Promise<ConnectionTest> {
   if (proxy.offline) {
     const message = `${proxy.url} was not tested, since the repository is offline.`
     return Promise.resolve({ result: 'offline', message })
@@ -95,10 +95,20 @@ export function testConnection(
   return Promise.race([sendTest(parts, proxy), parts.sleep(TEST_MS_MAX).then(() => timeout)])
 }
 
+/**
+ * Returns a failed test as an error for the upstream's status. It leaves out the URL and the
+ * upstream's own words, since any reader may see the status.
+ */
+export function statusErrorOf({ cause }: ConnectionTest) {
+  if (cause === undefined) return undefined
+  const reason = `${CAUSES[cause].problem} in a connection test`
+  return { reason, cause: cause === 'connection' ? 'unreachable' : cause }
+}
+
 async function sendTest(
   { remotes, sleep, serverId }: ConnectionTestParts,
   proxy: ProxyRepository,
-): Promise<UpstreamTest> {
+): Promise<ConnectionTest> {
   const sent = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
   if (!sent.ok) {
     const { reason, cause = 'other' } = sent.error
@@ -109,7 +119,7 @@ async function sendTest(
   return interpretResponse(proxy, { ...sent.value, explanation })
 }
 
-function interpretResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
+function interpretResponse(proxy: ProxyRepository, response: ResponseHead): ConnectionTest {
   const { reason, explanation } = failureOf(response)
   const detail = explanation === undefined ? reason : `${reason}: "${explanation}"`
   if (isFromHttpProxy(response)) return failedTest(proxy, causeAtHttpProxy(response), detail)
@@ -144,7 +154,7 @@ function causeAtHttpProxy({ headers }: ResponseHead): Cause {
   return code.startsWith('ERR_CONNECT_FAIL') ? 'connection' : 'proxy'
 }
 
-function failedTest({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {
+function failedTest({ name, url }: ProxyRepository, cause: Cause, detail: string): ConnectionTest {
   const { problem, advice, flags } = CAUSES[cause]
   const command = `aether repo set ${shellWord(name)}`
   return {

@@ -13,6 +13,7 @@ import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
 import type { ExcludedUpstream } from './claim-advice.ts'
+import { type ConnectionTest, statusErrorOf } from './connection-test.ts'
 import { explainDeletion } from './deleted-release.ts'
 import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
 import { OfflineAnswers } from './offline-answers.ts'
@@ -152,6 +153,11 @@ export class Proxies {
       found.push(status.value)
     }
     return ok(found)
+  }
+
+  /** Shows a failed connection test in the upstream's status, until a test or request succeeds. */
+  recordTest(proxy: ProxyRepository, test: ConnectionTest): void {
+    this.#copies.upstreamOf(proxy).history.recordTest(statusErrorOf(test))
   }
 
   /** Reports whether this node is fetching or recording the file. */

@@ -13,6 +13,8 @@ export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
 /** The label under which a request is counted. `outdated`: the client got an old copy instead. */
 type Outcome = Fetched | 'failed' | 'refused' | 'outdated'
 
+type UpstreamError = UpstreamStatus['errors'][number]
+
 export type UpstreamHistoryParts = {
   readonly clock: Clock
   readonly count: (labels: { readonly repository: string; readonly outcome: Outcome }) => void
@@ -29,6 +31,7 @@ export class UpstreamHistory {
   /** The latest errors, newest first. */
   #errors: UpstreamStatus['errors'] = []
   #isFailing = false
+  #hasFailedTest = false
   #lastRemedy: string | undefined
 
   constructor(parts: UpstreamHistoryParts, proxy: ProxyRepository) {
@@ -37,7 +40,8 @@ export class UpstreamHistory {
   }
 
   get report(): Pick<UpstreamStatus, 'requests' | 'errors' | 'isFailing'> {
-    return { requests: { ...this.#requests }, errors: this.#errors, isFailing: this.#isFailing }
+    const isFailing = this.#isFailing || this.#hasFailedTest
+    return { requests: { ...this.#requests }, errors: this.#errors, isFailing }
   }
 
   count(outcome: Outcome): void {
@@ -48,6 +52,7 @@ export class UpstreamHistory {
   succeed(path: string, outcome: Fetched): void {
     this.count(outcome)
     this.#isFailing = false
+    this.#hasFailedTest = false
     this.#errors = this.#errors.map((error) =>
       error.failingPath === path ? { ...error, failingPath: undefined } : error,
     )
@@ -67,9 +72,22 @@ export class UpstreamHistory {
       failingPath: path,
       ...(text && { explanation: { text, isPrivate: hasCredentials(this.#proxy) } }),
     }
-    const others = this.#errors.filter((each) => each.reason !== reason)
-    this.#errors = [error, ...others].slice(0, ERRORS_MAX)
+    this.#addError(error)
     return { ...failure, reason }
+  }
+
+  /**
+   * Records the result of a connection test. A success outdates only a failed test, since the test
+   * fetches no file.
+   */
+  recordTest(failure: Pick<UpstreamError, 'reason' | 'cause'> | undefined): void {
+    this.#hasFailedTest = failure !== undefined
+    if (failure !== undefined) this.#addError({ ...failure, timeMs: this.#parts.clock.nowMs() })
+  }
+
+  #addError(error: UpstreamError): void {
+    const others = this.#errors.filter((each) => each.reason !== error.reason)
+    this.#errors = [error, ...others].slice(0, ERRORS_MAX)
   }
 
   /**

@@ -10,6 +10,8 @@ type ConfirmProps = {
   readonly subject: string
   readonly kind?: ButtonProps['kind']
   readonly review?: FormProps['review']
+  /** Disables the confirmation. The dialog then says why. */
+  readonly isDisabled?: boolean
   readonly fields?: ComponentChildren
   readonly onConfirm: FormProps['onSubmit']
   /** Description of the consequences, shown in the dialog. */
@@ -22,6 +24,7 @@ export function ConfirmButton({
   subject,
   kind = 'quiet',
   review,
+  isDisabled = false,
   fields,
   onConfirm,
   children,
@@ -35,6 +38,7 @@ export function ConfirmButton({
       submit={verb}
       isDangerous
       review={review}
+      isDisabled={isDisabled}
       onSubmit={onConfirm}
     >
       <p>{children}</p>

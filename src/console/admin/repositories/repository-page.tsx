@@ -86,7 +86,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 warnings={repository.isDeclared ? warnings : warnings.map(withEditSettings)}
               />
               {repository.type === 'proxy' && (
-                <UpstreamTestCard key={`${name} ${edits}`} name={name} onReset={listing.reload} />
+                <UpstreamTestCard key={`${name} ${edits}`} name={name} onChange={listing.reload} />
               )}
 
               {upstream && <UpstreamCard upstream={upstream} />}
@@ -152,6 +152,8 @@ type RemoveProps = { readonly repository: Repository; readonly all: readonly Rep
 
 function RemoveButton({ repository: { name, type }, all }: RemoveProps) {
   const groups = groupsContaining(name, all)
+  // A removed repository leaves only the group `public` by itself.
+  const holders = groups.filter((group) => group !== 'public').join(', ')
   const [, navigate] = useLocation()
   const remove = async () => {
     const removed = await callRepository<typeof removeRepository>('remove-repository', { name })
@@ -160,8 +162,14 @@ function RemoveButton({ repository: { name, type }, all }: RemoveProps) {
     navigate('/repositories', { state: { warnings } })
   }
   return (
-    <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>
-      {REMOVAL_CONSEQUENCES[type]}{' '}
+    <ConfirmButton
+      verb="Remove"
+      subject={`repository ${name}`}
+      kind="plain"
+      isDisabled={holders !== ''}
+      onConfirm={remove}
+    >
+      {holders ? `First remove it from the members of ${holders}.` : REMOVAL_CONSEQUENCES[type]}{' '}
       {groups.length > 0 && <strong>Builds reach it through {groups.join(', ')}.</strong>}
     </ConfirmButton>
   )

@@ -9,22 +9,23 @@ import { Card } from '../../components/page.tsx'
 import { withEditSettings } from '../../components/remedy.ts'
 import { toast } from '../../components/toast.tsx'
 
-type Props = { readonly name: string; readonly onReset: () => void }
+type Props = { readonly name: string; readonly onChange: () => void }
 
 const TONES = { reachable: 'good', failed: 'warning', offline: 'info' } as const
 
 /** Offers to test or reset a proxy's upstream. A newly added proxy is tested automatically. */
-export function UpstreamTestCard({ name, onReset }: Props) {
+export function UpstreamTestCard({ name, onChange }: Props) {
   const [outcome, setOutcome] = useState<UpstreamTest>()
   const isNew = useHistoryState<{ isNew?: boolean } | null>()?.isNew
   const test = useAction(async () => {
     setOutcome(undefined)
     setOutcome(await callRepository<typeof testUpstream>('test-upstream', { name }))
+    onChange()
   })
   const reset = useAction(async () => {
     await callRepository<typeof resetUpstream>('reset-upstream', { name })
     toast(`Cleared earlier failures and “not found” responses for ${name}.`)
-    onReset()
+    onChange()
   })
   useEffect(() => {
     if (isNew) void test.run()

@@ -57,6 +57,19 @@ test.each([
   await admin.ok(`repo remove ${name}`)
 })
 
+test('a failed test stays in the status until one succeeds, without the path of the URL', async () => {
+  upstream.answer(`key-1234/${IMPOSSIBLE_PATH}`, { status: 401 })
+  await admin.ok(`repo add keyed --url ${upstream.url}/key-1234 --username ci --password`, 'wrong')
+  const status = async () =>
+    (await reader.json('repo status')).remotes.find(({ name }) => name === 'keyed')
+  expect(await status()).toMatchObject({ isFailing: true, errors: [{ cause: 'password' }] })
+  expect(JSON.stringify(await status())).not.toContain('key-1234')
+  upstream.answer(`key-1234/${IMPOSSIBLE_PATH}`, { status: 404 })
+  await admin.ok('repo test keyed')
+  expect((await status()).isFailing).toBeUndefined()
+  await admin.ok('repo remove keyed')
+})
+
 test('a token that cannot be sent in a header is reported as a credential problem', async () => {
   const flags = `--url ${upstream.url}/token --bearer --password`
   const added = await admin.run(`repo add bad-token --json ${flags}`, 'sécret')
