@@ -14,9 +14,10 @@ import {
 import { constants, tmpdir } from 'node:os'
 import { basename, dirname, join, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { describeFileError } from '../base/file-error.ts'
 import { ok, type Result } from '../base/result.ts'
 import type { Environment } from '../client/caller.ts'
-import { describeFileError, type Failure } from '../client/failure.ts'
+import type { Failure } from '../client/failure.ts'
 import { GRADLE, type Variables } from './installations.ts'
 import { startProgram } from './start-program.ts'
 

@@ -4,8 +4,9 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { spawn } from 'cross-spawn'
+import { describeFileError } from '../base/file-error.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { describeFileError, type Failure, refused } from '../client/failure.ts'
+import { type Failure, refused } from '../client/failure.ts'
 
 /** The `cause` of the failure for a program that is not installed. */
 export const PROGRAM_NOT_FOUND = 'program-not-found'

@@ -2,7 +2,7 @@ import { createReadStream, readFile as readFileWithCallback } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { promisify } from 'node:util'
-import { describeFileError } from '../../client/failure.ts'
+import { describeFileError } from '../../base/file-error.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { LeftOut, Opened } from './source.ts'
 

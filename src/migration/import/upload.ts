@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { BATCH_FILE_BYTES_MAX, type FileHistory, IMPORT_HEADER } from '../../api-types/import.ts'
 import { streamOf } from '../../base/bytes.ts'
+import { describeFileError } from '../../base/file-error.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Failure } from '../../client/failure.ts'
-import { describeFileError } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
 import type { SmallUploads } from '../../client/small-uploads.ts'
 import {

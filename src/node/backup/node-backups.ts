@@ -112,13 +112,14 @@ export class NodeBackups {
     const { directory, keyFile, every: everyMs, keep } = schedule
     const { made, handled } = this.#requests
     const isRequested = made > handled ? true : undefined
-    const { listBackups } = await import('./schedule.ts')
-    const listing = await listBackups(schedule, this.#lastDestination).then(
-      (listed) => ({ ...listed, failure: this.#failure }),
-      (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
-    )
-    const state = { paused: this.#paused, advice: this.#failure && this.#advice }
-    return [{ directory, keyFile, everyMs, keep, isRequested, ...state, ...listing }]
+    const { explainFailure, listBackups } = await import('./schedule.ts')
+    const listing = await listBackups(schedule, this.#lastDestination).catch((error: unknown) => {
+      const { reason: failure, next: advice } = explainFailure(error)
+      return { backups: [], failure, advice }
+    })
+    const lastRun = this.#failure !== undefined && { failure: this.#failure, advice: this.#advice }
+    const paused = this.#paused
+    return [{ directory, keyFile, everyMs, keep, isRequested, paused, ...listing, ...lastRun }]
   }
 
   /** Stops the schedule and interrupts a running backup. The next backup resumes it. */

@@ -7,6 +7,7 @@ import { countUnreadable } from '../../backup/index.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
 import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
+import { describeFileError } from '../../base/file-error.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
@@ -82,21 +83,29 @@ export function startSchedule(options: ScheduleOptions): Job {
     } catch (error) {
       if (signal.aborted) return
       job.wake(delayMs(schedule.every))
-      const next = error instanceof AetherError ? error.next : undefined
-      const detail = { directory: schedule.directory, reason: errorMessage(error), next }
+      const detail = { directory: schedule.directory, ...explainFailure(error) }
       if (error instanceof DirectoryBusy) {
         log.info(detail, 'the scheduled backup is waiting because its directory is in use')
         return
       }
       requests.handled = made
       haveBackupsVanished = error instanceof BackupsVanished
-      options.onOutcome(detail.reason, next)
+      options.onOutcome(detail.reason, detail.next)
       log.error(detail, 'the scheduled backup failed')
       throw error
     }
   }
   const job = jobs.start({ name: 'backup', run, backOff: 'none' }, 0)
   return job
+}
+
+/** Returns why backups could not be written or listed, and what to do, if that is known. */
+export function explainFailure(error: unknown): { reason: string; next?: string } {
+  if (error instanceof AetherError) return { reason: error.message, next: error.next }
+  const path = (error as NodeJS.ErrnoException | undefined)?.path
+  if (path === undefined) return { reason: errorMessage(error) }
+  const next = 'Repair that path, or change it in [backup] of aether.toml, which needs no restart.'
+  return { reason: `${path}: ${describeFileError(error)}`, next }
 }
 
 /** Maximum number of backups listed: over a month of daily backups. Each costs one read. */
