@@ -38,6 +38,7 @@ test.each([
 
 test.each([
   ['permissions', 'operate-access.html'],
+  ['how to take a backup', 'operate-backup.html'],
   ['retention', 'repository-clean-up.html'],
   ['HTTP proxy', 'operate-proxies-and-cas.html'],
 ])('a search for "%s" finds %s first', (query, page) => {
