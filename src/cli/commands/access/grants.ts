@@ -16,7 +16,9 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { formatGa, groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
+import { anonymousGrantWarning } from '../../../safeguards/anonymous-grant.ts'
 import { describePermission, type Permission } from '../../../slice/index.ts'
+import { confirmWarning } from '../../input/confirm-warning.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -41,6 +43,8 @@ export async function grant(
 ): CommandOutcome {
   const body = parseGrant(who, action, flags, session)
   if (!body.ok) return body
+  const confirmed = await confirmWarning(anonymousGrantWarning(body.value), session)
+  if (!confirmed.ok) return confirmed
   const added = await callApi(session.server, addGrant, { body: body.value })
   if (!added.ok) return added
   const { grant, isNew, warning } = added.value

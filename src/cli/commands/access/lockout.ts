@@ -1,13 +1,12 @@
 import { listGrants } from '../../../api-types/grants.ts'
 import { listTokens } from '../../../api-types/tokens.ts'
 import { listUsers, whoAmI } from '../../../api-types/users.ts'
-import { err, ok, type Result } from '../../../base/result.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
-import { type Failure, refused } from '../../../client/failure.ts'
+import type { Failure } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
 import { type AccessChange, type AccessLists, lockoutWarning } from '../../../safeguards/lockout.ts'
-import { promptYesNo } from '../../input/prompt.ts'
-import { warn } from '../../output/warn.ts'
+import { confirmWarning } from '../../input/confirm-warning.ts'
 import type { Session } from '../../session/session.ts'
 
 /** Warns if a change would lock out the caller. On a terminal, it also prompts for confirmation. */
@@ -15,7 +14,7 @@ export async function confirmAccessChange(
   change: AccessChange,
   session: Session,
 ): Promise<Result<void, Failure>> {
-  const { server, environment } = session
+  const { server } = session
   const me = await callApi(server, whoAmI)
   if (!me.ok) {
     if (me.error.kind === 'no-connection') return me
@@ -23,11 +22,7 @@ export async function confirmAccessChange(
     return ok(undefined)
   }
   const warning = await lockoutWarning(change, me.value.name, () => readAccessLists(server))
-  if (warning === undefined) return ok(undefined)
-  warn(session, warning)
-  if (environment.stdin.isTTY !== true) return ok(undefined)
-  const isConfirmed = await promptYesNo('Continue anyway?', environment)
-  return isConfirmed ? ok(undefined) : err(refused('nothing was changed'))
+  return confirmWarning(warning, session)
 }
 
 /**

@@ -3,6 +3,8 @@ import { type ClusterStatus, cancelDrain, drainMember } from '../../../api-types
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
+import { drainWarning } from '../../../safeguards/drain.ts'
+import { confirmWarning } from '../../input/confirm-warning.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkNodeId, fetchClusterStatus } from './admin.ts'
@@ -32,6 +34,13 @@ export async function clusterDrain(
   const usageError = checkNodeId(id)
   if (usageError !== undefined) return err(usageError)
   if (flags.cancel) return cancel(id, session)
+  // Without a status there is no warning. The drain then reports what is wrong.
+  const before = await fetchClusterStatus(session)
+  const confirmed = await confirmWarning(
+    before.ok ? drainWarning(before.value, id) : undefined,
+    session,
+  )
+  if (!confirmed.ok) return confirmed
   const started = await callApi(session.server, drainMember, { params: { id } })
   if (!started.ok) return started
   const removed = await untilRemoved(id, started.value, session)

@@ -16,6 +16,7 @@ import { headingOf, type ShownChange } from '../../../configuration/change-lines
 import { RepositoryEffects } from '../../../configuration/effects.ts'
 import type { Change, Plan } from '../../../configuration/plan.ts'
 import { hasRules } from '../../../maven/index.ts'
+import { anonymousGrantWarning } from '../../../safeguards/anonymous-grant.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -45,9 +46,13 @@ export async function showChanges(
     const warnings = await serverWarnings(plan, change, mayInherit, session)
     if (!warnings.ok) return warnings
     const details = [...change.details, ...effects.of(change), ...cleanup.value, ...warnings.value]
-    shown.push({ ...heading, details })
+    shown.push({ ...heading, details: [...details, ...grantWarnings(change)] })
   }
   return ok(shown)
+}
+
+function grantWarnings({ calls }: Change): readonly string[] {
+  return calls.flatMap((call) => (call.kind === 'grant' && anonymousGrantWarning(call.grant)) || [])
 }
 
 /** Describes what a change's new cleanup rules would delete, based on a dry run. */

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { describeGranted, isRepositoryGrant } from '../../../api-types/any-grant.ts'
 import type { AnyGrant, addGrant, listGrants, removeGrant } from '../../../api-types/grants.ts'
+import { anonymousGrantWarning } from '../../../safeguards/anonymous-grant.ts'
 import { isForArtifact } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -61,6 +62,7 @@ export function Grants({ subjects }: Props) {
       icon="plus"
       title="Add a grant"
       submit="Grant"
+      review={async (values) => [anonymousGrantWarning(grantOf(values))]}
       onSubmit={(values) => add(grantOf(values))}
     >
       <GrantFields subject={subjects?.[0]} />

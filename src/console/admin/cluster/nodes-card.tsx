@@ -3,9 +3,11 @@ import type {
   ClusterStatus,
   cancelDrain,
   drainMember,
+  getCluster,
   removeMember,
 } from '../../../api-types/cluster.ts'
 import { roughDuration } from '../../../base/duration.ts'
+import { drainWarning } from '../../../safeguards/drain.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { DialogButton } from '../../components/dialog.tsx'
@@ -122,6 +124,9 @@ function NodeAction({
     call<typeof removeMember>('DELETE', '/cluster/members/{id}', options).then(onChange)
   const drain = () =>
     call<typeof drainMember>('PUT', '/cluster/members/{id}/drain', options).then(onChange)
+  const reviewDrain = async () => [
+    drainWarning(await call<typeof getCluster>('GET', '/cluster'), id),
+  ]
   const keep = () =>
     call<typeof cancelDrain>('DELETE', '/cluster/members/{id}/drain', options).then(onChange)
   if (state === 'down') {
@@ -146,7 +151,13 @@ function NodeAction({
     )
   }
   return (
-    <ConfirmButton key="drain" verb="Drain" subject={`node ${id}`} onConfirm={drain}>
+    <ConfirmButton
+      key="drain"
+      verb="Drain"
+      subject={`node ${id}`}
+      review={reviewDrain}
+      onConfirm={drain}
+    >
       Its data and instances move to the other nodes. Then it leaves the cluster permanently.
     </ConfirmButton>
   )

@@ -275,9 +275,10 @@ test('drain fails when the member is not draining, and --cancel ends a drain', a
   const { server, run } = await answering(200, STATUS)
   const drained = await run(['drain', 'n2'])
   expect([drained.exitCode, drained.stdout]).toEqual([1, ''])
-  expect(drained.stderr).toContain('the drain of n2 was cancelled')
+  expect(drained.stderr).toMatch(/warning: node-3 is down.*the drain of n2 was cancelled/s)
   expect((await run(['drain', 'n2', '--cancel'])).stdout).toMatch(/^n2 remains a member/)
   expect(server.requests.map(({ line }) => line)).toEqual([
+    'GET /api/v1/cluster',
     'PUT /api/v1/cluster/members/n2/drain',
     'DELETE /api/v1/cluster/members/n2/drain',
   ])
