@@ -28,6 +28,17 @@ test('a plot has gaps before a node started, and zeros while it was idle', () =>
   expect(valuesOf(histories, restarted, 'p95Ms').slice(-4)).toEqual([null, 4, null, 8])
 })
 
+test.each([
+  ['a, b', ['a'], undefined],
+  ['a, b, c', ['a'], ['a', 'c']],
+  ['b', ['x', 'a', 'b'], ['x', 'b']],
+  ['b, a, x', ['a', 'b', 'x'], ['b', 'a', 'x']],
+])('the members a, b, edited to %s while they became %j, are saved as %j', (text, now, saved) => {
+  const settings = formSettings('group', 'add')
+  const changes = changesOf(settings, { members: ['a', 'b'] }, () => text, { members: now })
+  expect(changes).toEqual({ members: saved })
+})
+
 test('a form sends only what was changed, so a rounded size stays exact', () => {
   const repository = {
     versions: 'any',

@@ -17,6 +17,7 @@ import { WarningList, warningsOf } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { NODE_URL } from '../../location.ts'
 import { SecretDialog } from '../components/secret-dialog.tsx'
+import { mergeList } from '../merge-list.ts'
 import { subjectWithoutGrant } from './first-grant.tsx'
 import { readAccessLists, useLockoutReview } from './lockout.ts'
 import { RevokeAccessButton } from './user-actions.tsx'
@@ -59,8 +60,14 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   const isSelf = useSession().name === `user:${name}`
   const [, navigate] = useLocation()
   const review = useLockoutReview()
+  const [openedGroups, setOpenedGroups] = useState(groups)
+  const groupsIn = async ({ text }: FormValues) => {
+    const { users } = await readAccessLists()
+    const current = users.find((candidate) => candidate.name === name)?.groups ?? groups
+    return mergeList(openedGroups, splitList(text('groups')), current)
+  }
   const setGroups = async (values: FormValues) => {
-    const body = { groups: splitList(values.text('groups')) }
+    const body = { groups: await groupsIn(values) }
     const { warning } = await call<typeof changeUser>('PATCH', '/users/{name}', { params, body })
     onChange({ warnings: [warning] })
   }
@@ -84,12 +91,13 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
         label={title}
         title={title}
         submit="Save"
-        review={({ text }) =>
-          review({ kind: 'set-groups', name, groups: splitList(text('groups')) })
+        onOpen={() => setOpenedGroups(groups)}
+        review={async (values) =>
+          review({ kind: 'set-groups', name, groups: await groupsIn(values) })
         }
         onSubmit={setGroups}
       >
-        <GroupsField groups={groups} />
+        <GroupsField groups={openedGroups} />
       </DialogButton>
       <RevokeAccessButton
         verb="Reset"

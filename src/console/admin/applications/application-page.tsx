@@ -54,7 +54,12 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
       {history.value?.rollbackRevision !== undefined && (
         <RollBackButton name={name} onChange={loading.reload} />
       )}
-      <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />
+      <ApplyButton
+        text="Update"
+        loadText={loadText}
+        revision={status.canary?.revision ?? revision}
+        onApplied={loading.reload}
+      />
     </>
   )
   const Tabs = mayRelease ? Sections : ViewerSections

@@ -28,8 +28,8 @@ type ApplyProps = {
   readonly text: string
   /** Loads the editor's initial text. Defaults to an example blueprint. */
   readonly loadText?: (signal: AbortSignal) => Promise<string>
-  /** Shows the canary field. A canary needs a version that is already running. */
-  readonly offersCanary?: boolean
+  /** The latest revision, if the application exists. Only then can there be a canary. */
+  readonly revision?: number
   readonly onApplied?: () => void
 }
 
@@ -47,12 +47,13 @@ export function ApplyButton(props: ApplyProps) {
 }
 
 function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
-  const { loadText = async () => EXAMPLE, offersCanary, onApplied, onClose } = props
+  const { loadText = async () => EXAMPLE, revision: latest, onApplied, onClose } = props
   const initial = useLoad(loadText, [])
   const [checked, setChecked] = useState<{
     readonly input: string
     readonly plan: AppliedRevision
   }>()
+  const [opened] = useState(latest)
   const [hasLeftovers, setLeftovers] = useState(false)
   const [, navigate] = useLocation()
   const submit = async ({ exact, optional, isChecked }: FormValues) => {
@@ -87,7 +88,7 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
               onCancel={onClose}
             >
               <TextArea name="blueprint" label="Blueprint" rows={13} required defaultValue={text} />
-              {offersCanary && (
+              {latest !== undefined && (
                 <Field
                   name="canary"
                   label="Canary"
@@ -98,6 +99,12 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
                 />
               )}
               {hasLeftovers && <Checkbox name="inherit" label="Inherit what is left" />}
+              {latest !== opened && (
+                <Notice tone="warning">
+                  The application has changed since you opened this editor. Applying this text
+                  undoes revision {latest}.
+                </Notice>
+              )}
               {checked && <Plan plan={checked.plan} />}
             </Form>
           </div>

@@ -18,7 +18,7 @@ import { showBytes, showCount, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { compareNames } from '../compare-names.ts'
 import { SettingFields } from './setting-fields.tsx'
-import { changesOf, formSettings } from './settings.ts'
+import { changesOf, formSettings, textOf } from './settings.ts'
 
 type Report = Infer<typeof cleanUp.output>
 type Changes = Record<string, unknown>
@@ -39,21 +39,29 @@ type CleanupProps = { readonly repository: Repository; readonly onChange: () => 
 
 /** Edits a repository's cleanup rules. Rules can be saved or run only after a preview. */
 export function CleanupCard({ repository, onChange }: CleanupProps) {
-  const { name, type, isDeclared, readOnly } = repository
+  const { name, type, isDeclared, readOnly, offline } = repository
   const rules = formSettings(type, 'cleanup')
   const [outcome, setOutcome] = useState<CleanupOutcome>()
   const showPreview = async (changes: Changes) =>
     setOutcome({ report: await previewRules(name, changes), changes })
   const refresh = (changes: Changes) => showPreview(changes).then(onChange)
-  const preview = (values: FormValues) => showPreview(changesOf(rules, repository, values.text))
+  // The form follows the polled rules until the user begins to edit them.
+  const [edited, setEdited] = useState<Repository>()
+  const shown = edited ?? repository
+  const edit = () => {
+    setEdited(shown)
+    setOutcome(undefined)
+  }
+  const preview = ({ text }: FormValues) => showPreview(changesOf(rules, shown, text, repository))
   const save = async ({ report, changes }: CleanupOutcome) => {
     await saveRules(report, changes, () => refresh(changes))
     toast('Saved the rules.')
+    setEdited(undefined)
     setOutcome({ report, changes: {} })
     onChange()
   }
-  const run = async (shown: Report) => {
-    const report = await confirmPlan(shown, {
+  const run = async (previewed: Report) => {
+    const report = await confirmPlan(previewed, {
       act: (plan) => callRepository<typeof cleanUp>('clean-up', { repository: name, plan }),
       refresh: () => refresh({}),
     })
@@ -75,8 +83,10 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           onSubmit={() => save({ report, changes })}
         >
           <p>
-            The rules run once a day. The first run starts within ten minutes.{' '}
-            {!hasOnlyFiles(report) && `It would currently remove ${describeVersions(report)}. `}
+            {readOnly || offline
+              ? `The rules do not run while ${name} is ${readOnly ? 'read-only' : 'offline'}. `
+              : 'The rules run within ten minutes, and then once a day. '}
+            {!hasOnlyFiles(report) && `They would currently remove ${describeVersions(report)}. `}
             {describeExpired(report)}
           </p>
         </DialogButton>
@@ -106,20 +116,34 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     <>
       <Card title="Cleanup">
         <p class="faint">{type === 'proxy' ? PROXY_INTRO : VERSIONS_INTRO}</p>
-        <div onInput={() => setOutcome(undefined)}>
+        <div onInput={edit}>
           <Form submit="Preview" onSubmit={preview}>
-            <SettingFields settings={rules} repository={repository} />
+            <SettingFields
+              key={rules.map((rule) => textOf(rule, shown)).join(';')}
+              settings={rules}
+              repository={shown}
+            />
           </Form>
         </div>
       </Card>
-      {outcome?.report.dryRun && (
-        <Card title="Preview" actions={nextStepButton(outcome)}>
-          <CleanupPreview report={outcome.report} />
-        </Card>
+      {outcome && (
+        <div ref={scrollIntoView}>
+          {outcome.report.dryRun ? (
+            <Card title="Preview" actions={nextStepButton(outcome)}>
+              <CleanupPreview report={outcome.report} />
+            </Card>
+          ) : (
+            <CompletedNotice report={outcome.report} />
+          )}
+        </div>
       )}
-      {outcome?.report.dryRun === false && <CompletedNotice report={outcome.report} />}
     </>
   )
+}
+
+/** Reveals the preview, which appears below the window's edge on a small screen. */
+function scrollIntoView(element: Element | null): void {
+  element?.scrollIntoView({ block: 'nearest' })
 }
 
 export function previewRules(repository: string, settings: Changes): Promise<Report> {

@@ -6,6 +6,7 @@ import type {
   addRepository,
   changeRepository,
   Deployed,
+  listRepositories,
   previewRepository,
   Repository,
 } from '../../../api-types/repositories.ts'
@@ -26,6 +27,7 @@ import { Checkbox, Field, type FormValues, Select } from '../../components/form.
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
 import { refusalWarning, withMemberWarnings } from './change-warnings.ts'
+import { checkCredentials, credentialChanges } from './credentials.ts'
 import { SettingFields, type Suggestion } from './setting-fields.tsx'
 import { changesOf, formSettings } from './settings.ts'
 
@@ -52,6 +54,7 @@ export function AddRepositoryButton(props: AddProps) {
   })
   /** Returns what the repository would inherit. Errors are left to `add`, which reports them. */
   const review = async (values: FormValues) => {
+    checkCredentials(values)
     const input = { name: values.text('name'), settings: settingsOf(values) }
     const preview = await attempt(
       callRepository<typeof previewRepository>('preview-repository', input),
@@ -209,12 +212,18 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
   const [, navigate] = useLocation()
   const editableSettings = formSettings(type, 'add', 'edit')
-  const review = async ({ text }: FormValues) => {
-    const changes = changesOf(editableSettings, repository, text)
-    return [await refusalWarning(name, changes['refuse'])]
+  const [opened, setOpened] = useState(repository)
+  const changesIn = async ({ text }: FormValues) => {
+    const { repositories } = await callRepository<typeof listRepositories>('list-repositories', {})
+    const current = repositories.find((candidate) => candidate.name === name)
+    return changesOf(editableSettings, opened, text, current)
+  }
+  const review = async (values: FormValues) => {
+    checkCredentials(values, opened)
+    return [await refusalWarning(name, (await changesIn(values))['refuse'])]
   }
   const save = async (values: FormValues) => {
-    const changes = changesOf(editableSettings, repository, values.text)
+    const changes = await changesIn(values)
     const settings = { ...changes, ...credentialChanges(changes, values.exact('password')) }
     if (Object.keys(settings).length === 0) return
     const { warnings } = await withMemberWarnings(name, () =>
@@ -231,23 +240,11 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
       title={`Settings of ${name}`}
       isWide={type === 'proxy'}
       submit="Save"
+      onOpen={() => setOpened(repository)}
       review={review}
       onSubmit={save}
     >
-      <SettingFields settings={editableSettings} repository={repository} />
+      <SettingFields settings={editableSettings} repository={opened} />
     </DialogButton>
   )
-}
-
-/**
- * Returns the credential settings to change. Setting a password or removing the username clears the
- * other password sources. Setting a username clears bearer and header authentication.
- */
-function credentialChanges({ username }: Record<string, unknown>, password: string) {
-  const passwordSources = { password: password || null, passwordFile: null, passwordVariable: null }
-  const replacesPassword = password !== '' || username === null
-  return {
-    ...(replacesPassword && passwordSources),
-    ...(typeof username === 'string' && { bearer: null, header: null }),
-  }
 }

@@ -2,6 +2,7 @@
 import type { Repository } from '../../../api-types/repositories.ts'
 import { type Setting, settingsOfType } from '../../../api-types/repository-settings.ts'
 import { abbreviateDuration, showBytes } from '../../../base/quantity.ts'
+import { mergeList } from '../merge-list.ts'
 
 export type FormSetting = Setting & { readonly field: NonNullable<Setting['field']> }
 
@@ -36,19 +37,27 @@ export function textOf(
 }
 
 /**
- * Returns the new values of the settings whose fields were changed. Unchanged settings are omitted,
- * because a size field shows a rounded value that must not be saved.
+ * Returns the new values of the settings that the user has changed since the form showed `opened`.
+ * A changed list keeps what others have changed in `current` meanwhile.
  */
 export function changesOf(
   settings: readonly Setting[],
-  repository: Repository | undefined,
+  opened: Repository | undefined,
   enteredText: (name: string) => string,
+  current = opened,
 ): Record<string, unknown> {
   const changed = settings.filter(
-    (setting) => normalize(setting, enteredText(setting.name)) !== textOf(setting, repository),
+    (setting) => normalize(setting, enteredText(setting.name)) !== textOf(setting, opened),
   )
+  const mergedText = ({ name, type, keepsEmpty }: Setting) => {
+    const text = enteredText(name)
+    if (type !== 'list') return text
+    const entered = keepsEmpty && text === EMPTY_LIST ? [] : (text.match(LIST_ITEM) ?? [])
+    const listOf = (repository?: Repository) => (repository?.[name] ?? []) as readonly string[]
+    return mergeList(listOf(opened), entered, listOf(current)).join()
+  }
   return Object.fromEntries(
-    changed.map((setting) => [setting.name, parseField(setting, enteredText(setting.name))]),
+    changed.map((setting) => [setting.name, parseField(setting, mergedText(setting))]),
   )
 }
 
@@ -65,7 +74,7 @@ function normalize({ type }: Setting, text: string): string {
 /** Converts a field's text to the setting's value. A result of null unsets the setting. */
 function parseField({ type, keepsEmpty }: Setting, text: string): unknown {
   if (type === 'switch') return text !== ''
-  if (keepsEmpty && (text === '' || text === EMPTY_LIST)) return []
+  if (keepsEmpty && text === '') return []
   if (text === '') return null
   return type === 'list' ? text.match(LIST_ITEM) : text
 }
