@@ -2,6 +2,7 @@
  * The modules that several bundles use. esbuild makes a chunk for each combination of bundles, and
  * one chunk compresses better than several. Every bundle imports this file, so they share one.
  */
+import '../api-types/any-grant.ts'
 import '../api-types/claims-text.ts'
 import '../api-types/token-expiry.ts'
 import '../api-types/trash-retention.ts'

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Actor } from '../node/access/fixture.ts'
 import { moduleJarOf } from '../support/fixture/jar.ts'
 import { Arena } from '../system/nemesis/arena.ts'
-import { rows, submit } from './admin-fixture.ts'
+import { press, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 let arena: Arena
@@ -56,10 +56,26 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await see(page, 'No response from n3, so this data may be incomplete')
   await see(page, 'No response from n3.')
   await checkPage(page, 'cluster-degraded')
+  await press(page, 'Drain node n2')
+  await press(page, 'Drain')
+  await see(page, 'n3 is down, and the drain waits')
+  await checkPage(page, 'cluster-drain')
+  await press(page, 'Cancel')
+  const backups = await openConsole(adminAt('n1').url, '/backups', { token: adminAt('n1').token })
+  await see(backups, 'No response from n3')
+  expect(await backups.getByText('No backups are scheduled').count()).toBe(0)
+  await checkPage(backups, 'backups-unknown')
+  await backups.close()
 
   await arena.node('n2').kill()
   await see(page, 'Start n2 or n3')
   await checkPage(page, 'cluster-no-quorum')
+
+  // A frozen node neither responds nor closes the connection.
+  await page.route('**/api/v1/cluster', () => {})
+  await see(page, 'The node has stopped responding')
+  expect(await page.getByText('Nodes up').count()).toBe(0)
+  await checkPage(page, 'cluster-silent')
 })
 
 test('the audit log has the replica count that a change replaces', async () => {

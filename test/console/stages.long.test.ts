@@ -28,6 +28,14 @@ test('lists stages with their checks, and publishes or drops them', async () => 
   await rows(page, 'Stages', clean, 'no errors').waitFor()
   await rows(page, 'Stages', faulty, '1 error').waitFor()
   await checkPage(page, 'stages')
+  const growing = await staged({})
+  await rows(page, 'Stages', growing, 'empty').waitFor()
+  for (const [file, body] of uploadsOf({
+    'com.shop:late:1': { dependencies: ['x:y:1-SNAPSHOT'] },
+  })) {
+    await ci.send('PUT', `/repository/stage-${growing}/${file}`, body)
+  }
+  await rows(page, 'Stages', growing, '1 error').waitFor()
 
   await follow(page, faulty)
   await see(page, 'org.x:lib:1-SNAPSHOT')

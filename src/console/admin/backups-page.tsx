@@ -13,7 +13,6 @@ import { Card, Facts, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { showBytes, showCount, showDateTime, showDuration } from '../format.ts'
-import { SilentNodes } from './components/silent-nodes.tsx'
 
 type Schedule = BackupStatus['schedules'][number]
 
@@ -54,7 +53,12 @@ export function BackupsPage() {
       <Loaded from={status}>
         {({ schedules, silent, isHeld, excluded = [] }) => (
           <>
-            <SilentNodes nodes={silent} />
+            {silent.length > 0 && (
+              <Notice tone="warning">
+                No response from {silent.join(', ')}. A schedule there is not shown, and takes no
+                backups while its node is down.
+              </Notice>
+            )}
             {isHeld && <Notice tone="bad">{`Note: ${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`}</Notice>}
             {excluded.map((item) => (
               <Notice key={item} tone="bad">{`The last backup lacks ${item}`}</Notice>
@@ -62,7 +66,7 @@ export function BackupsPage() {
             {schedules.map((schedule) => (
               <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}
-            {schedules.length === 0 && <SetupCard />}
+            {schedules.length + silent.length === 0 && <SetupCard />}
             <CommandsCard schedule={schedules[0]} />
           </>
         )}
@@ -124,10 +128,11 @@ function CommandsCard({ schedule }: { readonly schedule: Schedule | undefined })
   )
 }
 
-function Health({ status: { lastMs, schedules } }: { readonly status: BackupStatus }) {
+function Health({ status: { lastMs, schedules, silent } }: { readonly status: BackupStatus }) {
   if (schedules.some(({ failure }) => failure !== undefined))
     return <Badge tone="bad">failing</Badge>
   if (schedules.some(waitsForAdministrator)) return <Badge tone="warning">paused</Badge>
+  if (schedules.length === 0 && silent.length > 0) return <Badge tone="warning">unknown</Badge>
   if (lastMs === undefined) return <Badge tone="warning">no backup yet</Badge>
   if (schedules.length === 0) return null
   const ageMs = Date.now() - lastMs

@@ -89,13 +89,14 @@ type LoadedProps<T> = {
 
 /**
  * Renders the content once it has loaded, and a spinner until then. If a refresh fails, the error
- * is shown above the last loaded content.
+ * is shown above the last loaded content, which is marked as outdated.
  */
 export function Loaded<T>({ from: { value, problem, reload }, children }: LoadedProps<T>) {
   const placeholder = problem === undefined && <Spinner />
   return (
     <>
       <ProblemNotice problem={problem} onRetry={reload} />
+      {problem && value !== undefined && <p class="outdated">What follows may be out of date.</p>}
       {value === undefined ? placeholder : children(value)}
     </>
   )

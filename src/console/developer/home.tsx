@@ -47,14 +47,12 @@ export function Home() {
       )}
       <TeamDownloads />
       <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
-      {pages && overview && <pages.FirstSteps steps={overview.steps} onChange={onChange} />}
+      {pages && overview && <pages.FirstSteps {...overview} onChange={onChange} />}
       <div class="split">
         <div class="stack">
           <RecentlyDeployed />
           {isLoadingAdmin && <Spinner />}
-          {pages && overview && (
-            <pages.HealthChecks facts={overview.facts} steps={overview.steps} onChange={onChange} />
-          )}
+          {pages && overview && <pages.HealthChecks {...overview} onChange={onChange} />}
           <Card title="Use this server in your builds" actions={<Link href="/api">HTTP API</Link>}>
             <BuildSetup key={changeCount} />
           </Card>

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
+import { describeView } from '../../api-types/any-grant.ts'
 import type {
   createOwnToken,
   listOwnTokens,
@@ -28,6 +29,7 @@ import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { toast } from '../components/toast.tsx'
 import { WarningList } from '../components/warning-list.tsx'
+import { href } from '../location.ts'
 import { BuildSetup } from './build-setup.tsx'
 import { ChangePassword } from './change-password.tsx'
 
@@ -256,13 +258,21 @@ function CreatedToken({
 }
 
 function OwnPermissions() {
-  const descriptions = new Set(useSession().me.permissions.map(describePermission))
+  const { permissions, views = [] } = useSession().me
+  const descriptions = new Set(permissions.map(describePermission))
   return (
     <Card title="Your permissions">
-      {descriptions.size === 0 && <p class="faint">None yet. Ask an administrator for a grant.</p>}
+      {descriptions.size + views.length === 0 && (
+        <p class="faint">None yet. Ask an administrator for a grant.</p>
+      )}
       <div class="row">
         {[...descriptions].map((description) => (
           <Badge key={description}>{description}</Badge>
+        ))}
+        {views.map((name) => (
+          <Link key={name} href={href`/applications/${name}`}>
+            {describeView(name)}
+          </Link>
         ))}
       </div>
     </Card>

@@ -6,6 +6,7 @@ import {
   isPossiblyNotRunning,
 } from '../../../api-types/member-causes.ts'
 import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
+import { TWO_NODES } from '../../../safeguards/drain.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -25,15 +26,16 @@ export function ClusterPage() {
     [],
     LIVE,
   )
-  const { value } = cluster
+  // A node that does not respond says nothing about the cluster, so its last status is not shown.
+  const value = cluster.problem ? undefined : cluster.value
   const mayAdminister = useSession().may('administer')
   return (
     <Page
       title="Cluster"
-      status={value && cluster.problem === undefined && <Health status={value} />}
+      status={value && <Health status={value} />}
       description={value && `${value.cluster}, as seen by ${value.self}`}
     >
-      <Loaded from={cluster}>
+      <Loaded from={{ ...cluster, value }}>
         {(status) => (
           <>
             <HealthNotice status={status} />
@@ -65,6 +67,7 @@ export function ClusterPage() {
 function Health({ status }: { readonly status: ClusterStatus }) {
   if (!status.hasQuorum) return <Badge tone="bad">no quorum</Badge>
   if (describeWeakness(status) !== undefined) return <Badge tone="warning">degraded</Badge>
+  if (status.members.length === 2) return <Badge tone="warning">no failover</Badge>
   return <Badge tone="good">healthy</Badge>
 }
 
@@ -109,7 +112,9 @@ function HealthNotice({ status }: { readonly status: ClusterStatus }) {
     )
   }
   const reason = describeWeakness(status)
-  if (reason === undefined) return null
+  if (reason === undefined) {
+    return members.length === 2 && <Notice tone="warning">{TWO_NODES}. Add a third node.</Notice>
+  }
   return (
     <Notice tone="warning">
       <strong>Not at full strength:</strong> {reason}.

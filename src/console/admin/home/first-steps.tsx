@@ -7,7 +7,7 @@ import { Card } from '../../components/page.tsx'
 import { BuildSetup } from '../../developer/build-setup.tsx'
 import { AddRepositoryButton } from '../repositories/repository-forms.tsx'
 import { SnapshotPresetButton } from './snapshot-preset.tsx'
-import { hideSteps, SNAPSHOTS, type Step, type Steps } from './steps.ts'
+import { type Overview, SNAPSHOTS, type Step, setStepsHidden } from './steps.ts'
 
 type StepView = {
   readonly step: Step
@@ -55,21 +55,30 @@ const VIEWS: readonly StepView[] = [
   },
 ]
 
-type StepsProps = { readonly steps: Steps; readonly onChange: () => void }
+type StepsProps = Overview & { readonly onChange: () => void }
 
 /** Shows the setup steps that are still open. */
-export function FirstSteps({ steps, onChange }: StepsProps) {
+export function FirstSteps({ steps, hasHiddenSteps, onChange }: StepsProps) {
   const views = VIEWS.filter(({ step }) => steps[step] === 'open')
-  if (views.length === 0) return null
-  const hide = () => {
-    hideSteps()
+  const toggle = () => {
+    setStepsHidden(!hasHiddenSteps)
     onChange()
   }
+  if (hasHiddenSteps) {
+    return (
+      <div>
+        <Button kind="quiet" onClick={toggle}>
+          Show the open setup steps
+        </Button>
+      </div>
+    )
+  }
+  if (views.length === 0) return null
   return (
     <Card
       title="First steps"
       actions={
-        <Button kind="quiet" onClick={hide}>
+        <Button kind="quiet" onClick={toggle}>
           Hide
         </Button>
       }

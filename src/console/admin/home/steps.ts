@@ -15,7 +15,11 @@ export type Step = 'proxy' | 'users' | 'grants' | 'build' | 'cleanup' | 'backups
 export type Steps = Partial<Readonly<Record<Step, 'open' | 'done'>>>
 
 /** Home page data for administrators. `steps` is empty when the checklist is not shown. */
-export type Overview = { readonly facts: Facts; readonly steps: Steps }
+export type Overview = {
+  readonly facts: Facts
+  readonly steps: Steps
+  readonly hasHiddenSteps: boolean
+}
 
 /** Name of the default SNAPSHOT repository. The build settings on the Home page deploy to it. */
 export const SNAPSHOTS = 'snapshots'
@@ -23,20 +27,22 @@ export const SNAPSHOTS = 'snapshots'
 /** Local storage key that hides the checklist, since not every server needs every step. */
 const HIDDEN_KEY = `aether-first-steps-hidden:${CONSOLE_PATH}`
 
-export function hideSteps(): void {
-  localStorage.setItem(HIDDEN_KEY, 'true')
+export function setStepsHidden(isHidden: boolean): void {
+  if (isHidden) localStorage.setItem(HIDDEN_KEY, 'true')
+  else localStorage.removeItem(HIDDEN_KEY)
 }
 
 /** Loads the health check facts and the state of the setup steps. Never rejects. */
 export async function loadOverview(signal: AbortSignal): Promise<Overview> {
   const isHidden = localStorage.getItem(HIDDEN_KEY) !== null
-  const [facts, activity] = await Promise.all([
-    loadFacts(signal),
-    isHidden ? undefined : attempt(loadActivity(signal)),
-  ])
-  const steps = activity?.ok ? stepsOf(facts, activity.value) : {}
+  const [facts, activity] = await Promise.all([loadFacts(signal), attempt(loadActivity(signal))])
+  const steps = activity.ok ? stepsOf(facts, activity.value) : {}
   const hasOpenStep = Object.values(steps).includes('open')
-  return { facts, steps: hasOpenStep ? steps : {} }
+  return {
+    facts,
+    steps: hasOpenStep && !isHidden ? steps : {},
+    hasHiddenSteps: hasOpenStep && isHidden,
+  }
 }
 
 type Activity = { readonly hasUsers: boolean; readonly hasDownloads: boolean }

@@ -4,6 +4,7 @@ import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { UsageBar } from '../components/usage-bar.tsx'
+import { SPARINGLY } from '../refresh.ts'
 
 /** The maximum page size of the `browse` method. */
 const TOP_DIRECTORIES_MAX = 1_000
@@ -26,7 +27,7 @@ export function HostedSize({ repository }: { readonly repository: Repository }) 
     const isComplete = next === undefined && !isIndexing
     return isComplete ? entries.reduce((sum, { bytes }) => sum + bytes, 0) : undefined
   }
-  const { value } = useLoad(load, [name, usedBytes], { keepsPrevious: true })
-  if (value === undefined) return <span class="faint">–</span>
+  const { value, problem } = useLoad(load, [name, usedBytes], { ...SPARINGLY, keepsPrevious: true })
+  if (value === undefined || problem) return <span class="faint">–</span>
   return <UsageBar usedBytes={value} bytesMax={quota} />
 }

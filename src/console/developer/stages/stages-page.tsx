@@ -1,6 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { listStages, Stage } from '../../../api-types/stages.ts'
-import { REGULARLY } from '../../admin/refresh.ts'
+import { REGULARLY, SPARINGLY } from '../../admin/refresh.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -68,8 +68,8 @@ const COLUMNS: readonly Column<Stage>[] = [
 ]
 
 function Verdict({ stage }: { readonly stage: Stage }) {
-  const { value, problem } = useStage(stage.id, {})
-  if (value === undefined) return <Badge>{problem ? 'not checked' : 'checking'}</Badge>
+  const { value, problem } = useStage(stage.id, {}, SPARINGLY)
+  if (value === undefined || problem) return <Badge>{problem ? 'not checked' : 'checking'}</Badge>
   const { files, faults, warnings } = value
   if (files === 0) return <Badge>empty</Badge>
   if (faults.length > 0) return <Badge tone="bad">{showCount(faults.length, 'error')}</Badge>
