@@ -66,7 +66,9 @@ test('a link through a third node stays failing, but nothing fails by it', () =>
   const [report] = facts.reports[0].host.services.caching.links
   Object.assign(report, { failure: 'it is not responding', through: 'c' })
   expect(status().links[0]).toMatchObject({ to: 'b', state: 'failing', through: 'c' })
-  expect(describeLinks(status())).toEqual([expect.stringMatching(/FAILING.* through c$/)])
+  expect(describeLinks(status())).toEqual([
+    expect.stringMatching(/FAILING.* goes through c \(it is not responding\)$/),
+  ])
 })
 
 test('a failing link is named with its hosts, its port and what fails by it', () => {
