@@ -58,7 +58,7 @@ export class NamedCache {
   /** Called when the replica becomes complete. */
   onCopied: (() => void) | undefined
   /** The only connection from which a replica accepts changes: the last one to start a copy. */
-  leader: object | undefined
+  leader: { readonly receivedBytes: () => number } | undefined
   readonly #shared: SharedCacheState
   readonly #undo: UndoLog
   readonly #watchers = new Map<string, Set<Watcher>>()

@@ -6,6 +6,7 @@ import { type Argument, ReplyError } from '../redis/index.ts'
 import type { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 import type { CacheDescription } from '../settings.ts'
 import { SnapshotCursor, type Visitor } from '../snapshot-cursor.ts'
+import { SyncWindow } from './sync-window.ts'
 
 type Clock = { readonly nowMs: number }
 
@@ -218,6 +219,9 @@ export class Copy {
   replyCount = 0
   isComplete = false
   hasFailed = false
+  #hasSentAll = false
+  /** For each unacknowledged batch of the initial sync, by the `sentCount` at its end. */
+  readonly #batchEnds = new Map<number, () => void>()
 
   constructor(
     cache: NamedCache,
@@ -238,7 +242,7 @@ export class Copy {
         if (reply instanceof ReplyError) this.hasFailed = true
         // A reply of 1 means that the replica is already up to date.
         else if (reply === 1) this.#complete()
-        else this.#beginSync()
+        else this.#beginSync(link)
       },
     )
   }
@@ -286,38 +290,52 @@ export class Copy {
     this.sentCount++
     this.link.request(args, (reply) => {
       this.replyCount++
+      this.#batchEnds.get(this.replyCount)?.()
+      this.#batchEnds.delete(this.replyCount)
       if (reply instanceof ReplyError) this.hasFailed = true
       this.#onProgress()
     })
   }
 
-  #beginSync(): void {
+  #beginSync(link: RedisConnection): void {
     const { name, epoch, number, claims } = this.#cache
     for (const { key, owner, endMs } of claims.list()) {
       this.send('aether.hold', name, epoch, number, key, owner, remainingMs(endMs, this.#clock))
     }
-    this.#sendEntries()
+    const window = syncWindows.get(link) ?? new SyncWindow(() => performance.now())
+    syncWindows.set(link, window)
+    window.add((batchBytes) => this.#sendEntries(link, batchBytes))
   }
 
   /**
-   * Sends all current entries in batches. Changes follow in order on the same connection, so an
-   * entry may be sent twice but is never stale.
+   * Sends the next entries, or the end of the sync. Changes follow in order on the same connection,
+   * so an entry may be sent twice but is never stale.
    */
-  #sendEntries(): void {
-    const { link } = this
-    if (link?.isOpen !== true || this.hasFailed) return
-    while (link.waitingBytes < SYNC_BYTES_MAX) {
+  #sendEntries(link: RedisConnection, batchBytes: number) {
+    if (!link.isOpen || this.hasFailed || this.#hasSentAll) return undefined
+    const startBytes = link.waitingBytes
+    const sentBytes = () => link.waitingBytes - startBytes
+    while (sentBytes() < batchBytes && !this.hasFailed) {
       if (this.cursor.next(this.#visitor)) continue
-      link.request(
-        ['aether.end', this.#cache.name, this.#cache.epoch, this.#cache.number],
-        (reply) => {
-          if (reply instanceof ReplyError) this.hasFailed = true
-          else this.#complete()
-        },
-      )
-      return
+      this.#hasSentAll = true
+      const acknowledged = this.#sendEnd(link)
+      return { sizeBytes: sentBytes(), acknowledged }
     }
-    setTimeout(() => this.#sendEntries(), SYNC_INTERVAL_MS)
+    if (this.hasFailed) return undefined
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#batchEnds.set(this.sentCount, resolve)
+    return { sizeBytes: sentBytes(), acknowledged: promise }
+  }
+
+  #sendEnd(link: RedisConnection): Promise<void> {
+    const { name, epoch, number } = this.#cache
+    return new Promise((resolve) => {
+      link.request(['aether.end', name, epoch, number], (reply) => {
+        if (reply instanceof ReplyError) this.hasFailed = true
+        else this.#complete()
+        resolve()
+      })
+    })
   }
 
   #complete(): void {
@@ -350,9 +368,5 @@ const CONFIRM_MS = 2_000
  */
 const BACKLOG_BYTES_MAX = 128 * 1_024 ** 2
 
-/**
- * Limit on the bytes queued during an initial sync. A network link carries this much in a few
- * milliseconds, so the sync barely delays other changes.
- */
-const SYNC_BYTES_MAX = 1_024 * 1_024
-const SYNC_INTERVAL_MS = 5
+/** The window of each connection, which the syncs of all caches share. */
+const syncWindows = new WeakMap<RedisConnection, SyncWindow>()

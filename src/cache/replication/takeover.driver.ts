@@ -6,6 +6,7 @@ import type { Caches } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { ReplyError } from '../redis/index.ts'
 import { type History, isLater, latestFirst } from './history.ts'
+import { LEASE_MS } from './leadership.ts'
 import type { Peer } from './peer.driver.ts'
 
 type TakeoverContext = {
@@ -73,22 +74,41 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
   if (reply === undefined || reply instanceof ReplyError) return false
   const copied = new ChangeSignal(systemClock)
   cache.onCopied = () => copied.notify()
-  let lastCopiedCount = cache.copiedCount
-  let lastProgressMs = performance.now()
+  const hasStalled = watchProgress(cache, peer)
   // The peer becomes `cache.leader` when the transfer begins, and its end clears `isPartial`.
   while (cache.leader === undefined || cache.isPartial) {
-    if (cache.copiedCount > lastCopiedCount) lastProgressMs = performance.now()
-    lastCopiedCount = cache.copiedCount
-    if (!peer.isReached || performance.now() - lastProgressMs > STALL_TIMEOUT_MS) return false
+    if (hasStalled()) return false
     await copied.next(PROGRESS_CHECK_MS)
   }
   return true
 }
 
+/**
+ * Returns a function that reports whether the copy has stalled. On a slow link one value can take
+ * many seconds, so its bytes count as progress too.
+ */
+function watchProgress(cache: NamedCache, peer: Peer): () => boolean {
+  let entries = { count: cache.copiedCount, atMs: performance.now() }
+  let bytes = { count: 0, atMs: entries.atMs }
+  return () => {
+    const atMs = performance.now()
+    const receivedBytes = cache.leader?.receivedBytes() ?? 0
+    if (cache.copiedCount > entries.count) entries = { count: cache.copiedCount, atMs }
+    if (receivedBytes > bytes.count + PROGRESS_BYTES_MIN) bytes = { count: receivedBytes, atMs }
+    const idleMs = atMs - Math.max(entries.atMs, bytes.atMs)
+    const idleMsMax = peer.isReached ? STALL_TIMEOUT_MS : LEASE_MS
+    return idleMs > idleMsMax || atMs - entries.atMs > ENTRY_TIMEOUT_MS
+  }
+}
+
 /** Peer timeout. All peers have just confirmed the table, so it only has to outlast a GC pause. */
 const RESPONSE_TIMEOUT_MS = 2_000
-/** Limit on time without progress, enough to transfer the largest value at 30 Mbit/s. */
+/** Limit on time without progress, from a peer that still answers heartbeats. */
 const STALL_TIMEOUT_MS = 5_000
+/** Limit on time without a complete entry, enough for the largest value at 4 Mbit/s. */
+const ENTRY_TIMEOUT_MS = 60_000
+/** Bytes that count as progress. Heartbeats alone carry far fewer within `STALL_TIMEOUT_MS`. */
+const PROGRESS_BYTES_MIN = 16 * 1_024
 /** Retry delays. The peer may not be connected yet, or may not have the new table. */
 const BACK_OFF = { firstMs: 5, maxMs: 100 }
 const PROGRESS_CHECK_MS = 250

@@ -61,6 +61,7 @@ export class ClientConnection {
       reply: this.#reply,
       user: isPeer ? undefined : parts.anonymous(socket.remoteAddress ?? ''),
       wake: () => this.#scheduleSend(),
+      receivedBytes: () => socket.bytesRead,
     })
   }
 

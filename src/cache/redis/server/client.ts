@@ -47,6 +47,8 @@ export type ClientOptions = {
   readonly user: User | undefined
   /** Sends the push messages that were written to `reply` outside a request. */
   readonly wake: () => void
+  /** Returns the number of bytes that the connection has received. */
+  readonly receivedBytes?: () => number
 }
 
 /** The state of a connected client, including its current request. */
@@ -69,6 +71,7 @@ export class Client {
   isLeaving = false
   /** Whether the client is another cache process. */
   isPeer: boolean
+  readonly receivedBytes: () => number
   /** Number of processes that have forwarded this client's requests. */
   hops = 0
   /** Whether the last request was forwarded to another process. */
@@ -123,6 +126,7 @@ export class Client {
     this.#options = options
     this.id = options.id
     this.isPeer = options.isPeer ?? false
+    this.receivedBytes = options.receivedBytes ?? (() => 0)
     this.address = options.address
     this.localAddress = options.localAddress ?? ''
     this.connectedMs = options.service.caches.nowMs
