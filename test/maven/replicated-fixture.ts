@@ -22,7 +22,8 @@ export async function openReplicatedRepository(options?: MapWorldOptions) {
 
   /** Resolves with the upload's outcome, or with the kind of its refusal. */
   async function put(node, path: string, body: Uint8Array, repository = single.repository) {
-    const request = { repository, path, sizeBytes: body.length, actor: deployerNamed('someone') }
+    const actor = deployerNamed('someone')
+    const request = { repository, path, sizeBytes: body.length, actor, mayBeBuild: true }
     const upload = await node.deployer.begin(request)
     const stored = upload.ok ? await upload.value.receive(ReadableStream.from([body])) : upload
     return stored.ok ? stored.value.outcome : stored.error.kind

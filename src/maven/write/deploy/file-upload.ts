@@ -69,13 +69,15 @@ export class FileUpload implements Upload {
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { store, uploadBytesMax } = this.#parts
-    const { sizeBytes, repository, layout } = this.#request
+    const { sizeBytes, repository, layout, mayBeBuild } = this.#request
     const before = this.#before
     const wasLost = before !== undefined && (await isBlobLost(store, before))
     const requiredBytes = this.#replaceRefusal === undefined ? undefined : before?.record.sizeBytes
     const pieces = withActivity(this.#parts, this.#request, before?.record, body)
     const content = await receiveBody(pieces, store.blobs, {
       maxBytes: requiredBytes ?? uploadBytesMax,
+      // A build uploads the `.md5` next, which would otherwise have to read the file again.
+      needsMd5: mayBeBuild === true && layout.kind === 'artifact',
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })
     if (!content.ok) {

@@ -1,3 +1,4 @@
+import { createHash, type Hash } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import { concat } from '../../../base/bytes.ts'
 import type { BlobReference } from '../../../base/ids.ts'
@@ -24,6 +25,8 @@ export type BodyLimits = {
   /** Announced size, which the body must match exactly. */
   readonly sizeBytes?: number
   readonly maxBytes: number
+  /** Whether to compute the MD5 of a large body too. A small body always gets one. */
+  readonly needsMd5?: boolean
   /** Called when a large body starts streaming into the blob store. */
   readonly onBlobStarted?: ((stored: PartialBlob) => void) | undefined
 }
@@ -114,11 +117,13 @@ async function storeBlob(
 ): Promise<Result<Content, Refusal>> {
   const { maxBytes, sizeBytes } = limits
   const expected = { maxBytes, ...(sizeBytes === undefined ? {} : { sizeBytes }) }
-  const put = await blobs.put(body, expected, limits.onBlobStarted)
+  const md5 = limits.needsMd5 ? createHash('md5') : undefined
+  const put = await blobs.put(md5 ? hashInto(md5, body) : body, expected, limits.onBlobStarted)
   if (put.ok) {
     const { digest, sha1, sizeBytes, reference } = put.value
     const source = { kind: 'blob', digest } as const
-    return ok({ sizeBytes, sums: { sha256: digest, sha1 }, source, reference })
+    const sums = { sha256: digest, sha1, ...(md5 && { md5: md5.digest('hex') }) }
+    return ok({ sizeBytes, sums, source, reference })
   }
   const { error } = put
   assert(
@@ -134,6 +139,13 @@ async function storeBlob(
       return err(interrupted(error.reason))
     default:
       return err(storeRefusal(error))
+  }
+}
+
+async function* hashInto(hash: Hash, body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const piece of body) {
+    hash.update(piece)
+    yield piece
   }
 }
 

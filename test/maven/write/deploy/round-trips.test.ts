@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { uploadsOf } from '../../module-deploy.ts'
 import { openReplicatedRepository } from '../../replicated-fixture.ts'
 
@@ -33,6 +33,19 @@ test.each([
     if (through.length === 1) expect(await deploy('new', '1')).toEqual(fiveReads)
   },
 )
+
+test("a large jar's checksums cost one write, and do not read the jar again", async () => {
+  await using cluster = await openReplicatedRepository()
+  const [node] = cluster.nodes
+  const jar = new Uint8Array(200_000).fill(7)
+  const [file, ...others] = uploadsOf({ groupId: 'com.acme', artifactId: 'app', version: '1', jar })
+  await cluster.put(node, ...file)
+  using write = vi.spyOn(node.store, 'write')
+  using read = vi.spyOn(node.store.blobs, 'get')
+  for (const sum of others.slice(0, 2)) expect(await cluster.put(node, ...sum)).toBe('created')
+  expect(write).toHaveBeenCalledTimes(1)
+  expect(read).not.toHaveBeenCalled()
+})
 
 test('a new directory without a majority is unavailable, as if it had been read first', async () => {
   await using cluster = await openReplicatedRepository({ waitMs: 500 })
