@@ -19,8 +19,11 @@ export class AscendingScans {
   readonly #space: MapSpace
   readonly #commonPrefix: string
   readonly #cursors = BUCKETS.map((bucket): Cursor => ({ bucket, at: 0 }))
+  readonly #firstPageEntries: number
 
-  constructor(space: MapSpace, commonPrefix: string) {
+  /** `firstPageEntries` limits a prefix's first page. Lower it if the prefixes are far apart. */
+  constructor(space: MapSpace, commonPrefix: string, firstPageEntries = PAGE_ENTRIES) {
+    this.#firstPageEntries = firstPageEntries
     this.#space = space
     this.#commonPrefix = commonPrefix
   }
@@ -48,7 +51,10 @@ export class AscendingScans {
 
   async #readPage(cursor: Cursor, prefix: string): Promise<void> {
     const { next = '' } = cursor.page ?? {}
-    const options = { after: next > prefix ? next : prefix, limit: PAGE_ENTRIES }
+    const options =
+      next > prefix
+        ? { after: next, limit: PAGE_ENTRIES }
+        : { after: prefix, limit: this.#firstPageEntries }
     const page = await this.#space.scan(cursor.bucket, this.#commonPrefix, options)
     if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
     cursor.page = page.value

@@ -6,7 +6,7 @@ export type ChangeBatchParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Time for which a change waits for others. The analyses wait as long for a quiet moment anyway. */
+/** Time for which a change waits for others. The search index reports a build's modules faster. */
 const GATHER_MS = 1_000
 
 /** Changes in a batch. A lookup reads every bucket twice, which is then half a read per change. */

@@ -85,7 +85,7 @@ export class ContentsIndex {
   readonly #indexer: Indexer
   readonly #checkJob: Job
   readonly #dependents: DependentVersions
-  /** The changes whose dependents are yet to be found. */
+  /** The changes that are yet to be queued, with their dependents. */
   readonly #changes: ChangeBatches
   /** Cached library lookups, keyed by the repository of the analysed versions. */
   #libraries: LibraryCache | undefined
@@ -105,7 +105,7 @@ export class ContentsIndex {
       locationsOf: async (directory) => orThrow(await parts.locations.read(directory)),
       pause: () => this.#pause(),
     })
-    this.#changes = new ChangeBatches({ sleep, handle: (all) => this.#revalidateDependents(all) })
+    this.#changes = new ChangeBatches({ sleep, handle: (all) => this.#enqueueChanges(all) })
     const updateParts: ContentsUpdateParts = {
       store,
       space,
@@ -162,16 +162,15 @@ export class ContentsIndex {
    * Handles a change after the search index has processed it, so that the checksums of the versions
    * can be looked up.
    */
-  async onIndexed(request: UpdateRequest): Promise<void> {
-    const { repository, artifactDirectory, versions } = request
-    if (this.#isHosted(repository)) {
-      this.#indexer.add({ repository, artifactDirectory, versions })
-      if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
-    }
-    await this.#changes.add(request)
+  onIndexed(request: UpdateRequest): Promise<void> {
+    return this.#changes.add(request)
   }
 
-  async #revalidateDependents(changes: readonly UpdateRequest[]): Promise<void> {
+  /**
+   * Queues the changed versions and their dependents. The dependents are looked up first: a build's
+   * modules depend on each other, and those that were analysed before would be analysed twice.
+   */
+  async #enqueueChanges(changes: readonly UpdateRequest[]): Promise<void> {
     if (this.#isClosed) return
     try {
       // Read failures are ignored, because the daily sweep finds the outdated analyses.
@@ -180,6 +179,11 @@ export class ContentsIndex {
     } catch (cause) {
       const failure = 'the users of a changed artifact cannot be analysed again'
       if (!this.#isClosed) this.#parts.log.error({ err: cause }, failure)
+    }
+    for (const change of changes.filter(({ repository }) => this.#isHosted(repository))) {
+      const { repository, artifactDirectory, versions } = change
+      this.#indexer.add({ repository, artifactDirectory, versions })
+      if (change.hasOtherFiles) this.#revalidate(ownersOf(change))
     }
   }
 
@@ -306,7 +310,7 @@ export class ContentsIndex {
     return [...all.values()]
   }
 
-  /** Queues the dependents of the changes so far. Returns false if that takes too long. */
+  /** Queues the changes so far. Returns false if that takes too long. */
   async #flushChanges(): Promise<boolean> {
     if (this.#changes.isEmpty) return true
     const timedOut = this.#parts.sleep(CATCH_UP_WAIT_MS).then(() => false)

@@ -318,34 +318,8 @@ export class ContentsStore {
     return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix, read)))).flat()
   }
 
-  ascendingScans(kind: PostingKind): AscendingScans {
-    return new AscendingScans(this.#space, kind)
-  }
-
-  /**
-   * Returns the names that have a posting of this kind. A name is an artifactId for `AWAITS`, and
-   * otherwise `g:a` or `g:a:v`. The names are checked in sorted order, so one read of a bucket
-   * rules out all names up to the key that it returns.
-   */
-  async namesWithPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
-    const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
-    const found = new Set<string>()
-    const search = async (bucket: string) => {
-      let nextKey = ''
-      for (const prefix of prefixes) {
-        if (found.has(prefix)) continue
-        if (nextKey < prefix) {
-          const page = await this.#space.scan(bucket, kind, { after: prefix, limit: 1 })
-          if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
-          const [entry] = page.value.entries
-          if (entry === undefined) return
-          nextKey = entry.sortKey
-        }
-        if (nextKey.startsWith(prefix)) found.add(prefix)
-      }
-    }
-    await Promise.all(BUCKETS.map(search))
-    return prefixes.filter((it) => found.has(it)).map((it) => it.slice(kind.length, -1))
+  ascendingScans(kind: PostingKind, firstPageEntries?: number): AscendingScans {
+    return new AscendingScans(this.#space, kind, firstPageEntries)
   }
 
   async #scan<T>(

@@ -6,7 +6,15 @@ import { idsOf } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { AWAITS, type ContentsStore, HOLDS, READS, summaryKey } from './contents-store.ts'
+import type { Scanned } from './ascending-scans.ts'
+import {
+  AWAITS,
+  type ContentsStore,
+  HOLDS,
+  type PostingKind,
+  READS,
+  summaryKey,
+} from './contents-store.ts'
 
 /** The changed versions of an artifact. Undefined means all versions. */
 type Versions = readonly string[] | undefined
@@ -22,6 +30,9 @@ export type DependentParts = {
 
 /** The lists with a matching posting, by the `summaryKey` of their artifact. */
 type Matches = Map<string, { readonly key: ArtifactKey; readonly lists: Set<string> }>
+
+/** Most names have no posting, so most entries of a larger page would belong to other names. */
+const FIRST_PAGE_ENTRIES = 8
 
 export class DependentVersions {
   readonly #parts: DependentParts
@@ -58,7 +69,8 @@ export class DependentVersions {
   /** Finds the versions whose analysis resolved a version range. */
   async withRanges(): Promise<UpdateRequest[]> {
     const matches: Matches = new Map()
-    await this.#match(matches, AWAITS, ([, version]) => version === '*')
+    const isRange = ([, version]: readonly string[]) => version === '*'
+    addMatches(matches, await this.#parts.index.scanAllBuckets(AWAITS, holderIf(isRange)))
     return this.#versionsOf(matches)
   }
 
@@ -73,13 +85,9 @@ export class DependentVersions {
     changes: readonly { readonly artifactId: string; readonly versions: Versions }[],
   ): Promise<void> {
     const byId = Map.groupBy(changes, ({ artifactId }) => artifactId)
-    for (const artifactId of await this.#parts.index.namesWithPostings(AWAITS, byId.keys())) {
-      const changed = byId.get(artifactId) ?? []
-      await this.#match(matches, `${AWAITS}${artifactId}:`, ([awaited = '']) =>
-        changed.some(({ versions }) => isAmong(awaited, versions)),
-      )
-      await this.#parts.pause()
-    }
+    await this.#matchNames(matches, AWAITS, byId.keys(), (artifactId, [awaited = '']) =>
+      (byId.get(artifactId) ?? []).some(({ versions }) => isAmong(awaited, versions)),
+    )
   }
 
   /** Matches the lists that have a changed version as an input (`READS`) or library (`HOLDS`). */
@@ -92,27 +100,29 @@ export class DependentVersions {
       const artifact = formatGa(idsOf(artifactDirectory))
       return versions?.map((version) => `${artifact}:${version}`) ?? artifact
     })
-    for (const name of await this.#parts.index.namesWithPostings(kind, new Set(names))) {
-      await this.#match(matches, `${kind}${name}:`, () => true)
-      await this.#parts.pause()
-    }
+    await this.#matchNames(matches, kind, names, () => true)
   }
 
-  /** Adds the lists with a matching posting. `isMatch` receives the key fields after `prefix`. */
-  async #match(
+  /**
+   * Adds the lists with a matching posting for one of the names, in one pass over each bucket.
+   * `isMatch` receives the key fields after the name.
+   */
+  async #matchNames(
     matches: Matches,
-    prefix: string,
-    isMatch: (fields: readonly string[]) => boolean,
+    kind: PostingKind,
+    names: Iterable<string>,
+    isMatch: (name: string, fields: readonly string[]) => boolean,
   ): Promise<void> {
-    const postings = await this.#parts.index.scanAllBuckets(prefix, ({ rest }) => {
-      const fields = rest.split(':')
-      return isMatch(fields) ? fields.slice(-3) : undefined
-    })
-    for (const [artifactDirectory = '', repository = '', list = ''] of postings) {
-      const key = { artifactDirectory, repository }
-      const match = matches.get(summaryKey(key)) ?? { key, lists: new Set() }
-      match.lists.add(list)
-      matches.set(summaryKey(key), match)
+    const scans = this.#parts.index.ascendingScans(kind, FIRST_PAGE_ENTRIES)
+    let previous: string | undefined
+    for (const start of Array.from(names, (name) => `${name}:`).sort()) {
+      // An artifact's name covers those of its versions.
+      if (previous !== undefined && start.startsWith(previous)) continue
+      previous = start
+      const isWanted = (fields: readonly string[]) => isMatch(start.slice(0, -1), fields)
+      const postings = await scans.scanAllBuckets(kind + start, holderIf(isWanted))
+      addMatches(matches, postings)
+      if (postings.length > 0) await this.#parts.pause()
     }
   }
 
@@ -124,6 +134,23 @@ export class DependentVersions {
       requests.push({ ...key, versions: affected.map(([version]) => version) })
     }
     return requests
+  }
+}
+
+/** Creates a reader of postings, which returns the last key fields: the artifact and its list. */
+function holderIf(isMatch: (fields: readonly string[]) => boolean) {
+  return ({ rest }: Scanned) => {
+    const fields = rest.split(':')
+    return isMatch(fields) ? fields.slice(-3) : undefined
+  }
+}
+
+function addMatches(matches: Matches, holders: readonly (readonly string[])[]): void {
+  for (const [artifactDirectory = '', repository = '', list = ''] of holders) {
+    const key = { artifactDirectory, repository }
+    const match = matches.get(summaryKey(key)) ?? { key, lists: new Set() }
+    match.lists.add(list)
+    matches.set(summaryKey(key), match)
   }
 }
 

@@ -12,7 +12,7 @@ import { DependentVersions } from '../../../../src/maven/advisories/contents/dep
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
 import { ChecksumPostings } from '../../../../src/maven/search/checksum-postings.ts'
-import { bucketOf } from '../../../../src/maven/search/index-store.ts'
+import { BUCKETS, bucketOf } from '../../../../src/maven/search/index-store.ts'
 import { rounds } from '../../../support/fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
 import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
@@ -100,14 +100,33 @@ test('the analysis of one version with many dependencies yields to builds', asyn
   expect(pauses).toBeGreaterThan(5)
 })
 
-test('tells which of many libraries have a posting', async () => {
+test('the dependents of many changes are found with one read of each bucket per kind', async () => {
   const { deploy, update, map, close } = await openIndex()
   onTestFinished(close)
-  await deploy('com.acme:app:1', ['x:lib:1', 'x:lib-more:1', 'z:last:1'])
+  await deploy('x:lib:1', [])
+  await deploy('com.acme:app:1', ['x:lib:1'])
+  await deploy('com.acme:app:2', ['z:missing:1'])
   await update('kept', KEY)
-  const asked = ['z:last', 'x:li', 'x:lib', 'x:lib-less', 'x:lib-more', 'a:first', 'zz:beyond']
-  const found = await new ContentsStore(map.space('kept')).namesWithPostings(HOLDS, asked)
-  expect(found.sort()).toEqual(['x:lib', 'x:lib-more', 'z:last'])
+  const dependents = new DependentVersions({
+    index: new ContentsStore(map.space('kept')),
+    isHosted: () => true,
+    locationsOf: async () => ['r'],
+    pause: async () => {},
+  })
+  const affectedBy = async (...names: string[]) => {
+    const changes = names.map((name) => {
+      const [artifactDirectory, version] = name.split(':')
+      return { repository: 'r', artifactDirectory, versions: version && [version] }
+    })
+    return (await dependents.of(changes)).flatMap(({ versions }) => versions)
+  }
+  const unrelated = ['a/first', 'x/li', 'x/lib:2', 'x/lib-more', 'z/missing:2', 'zz/beyond']
+  expect(await affectedBy(...unrelated)).toEqual([])
+  expect(await affectedBy('x/lib:0', 'x/lib')).toEqual(['1'])
+  using scan = vi.spyOn(map.space('kept'), 'scan')
+  expect(await affectedBy(...unrelated, 'x/lib:1', 'z/missing:1')).toEqual(['1', '2'])
+  // One more scan lists the versions.
+  expect(scan).toHaveBeenCalledTimes(2 * BUCKETS.length + 1)
 })
 
 test('ascending scans find what single scans find, with few reads', async () => {
