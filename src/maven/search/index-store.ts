@@ -88,9 +88,11 @@ export function postingKey(
   return `${term}:${artifactDirectory}:${repository}:${detail}`
 }
 
+export const CHECKSUM = 'sum:'
+
 /** Returns the term for a SHA-1 or SHA-256: its first 48 bits, which give few false matches. */
 export function checksumTerm(hex: string): string {
-  return `sum:${hex.slice(0, 12)}`
+  return `${CHECKSUM}${hex.slice(0, 12)}`
 }
 
 /** The term for hosted versions that are archetypes. The posting's value is the description. */
@@ -115,15 +117,14 @@ const FIRST_PAGE_ENTRIES = 8
 const PAGE_GROWTH_FACTOR = 4
 const PAGE_ENTRIES_MAX = 128
 
-/**
- * Yields the postings with this key prefix from all buckets, in key order, starting after `after`.
- */
+/** Yields the postings with this key prefix in key order, starting after `after`. */
 export async function* scanPostings(
   space: MapSpace,
   prefix: string,
   after?: string,
+  buckets = BUCKETS,
 ): Stream<Posting> {
-  const cursors = BUCKETS.map((bucket): Cursor => {
+  const cursors = buckets.map((bucket): Cursor => {
     return { bucket, buffered: [], after, limit: FIRST_PAGE_ENTRIES, isLast: false }
   })
   for (;;) {

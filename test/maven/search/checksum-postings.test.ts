@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { ChecksumPostings } from '../../../src/maven/search/checksum-postings.ts'
@@ -28,6 +29,34 @@ test('the postings of a checksum are scanned once, whatever else is indexed', as
   await checksums.catchUp()
   expect(await checksums.of(SUMS[0])).toMatchObject([{ artifactDirectory: 'com/acme/library' }])
   expect(scan).not.toHaveBeenCalled()
+})
+
+test('once the checksums are loaded, a lookup scans only the buckets that have a posting', async () => {
+  const space = (await openRepository('any')).map.space('index')
+  const sums = Array.from({ length: 200 }, (_, at) => hash('sha1', `${at}`))
+  for (const sum of sums) await write(space, 'put', sum, 'library')
+  const checksums = new ChecksumPostings(space)
+  await checksums.catchUp()
+  // The first lookups find their postings beyond the pages that are loaded.
+  for (const sum of sums.toSorted().reverse()) expect(await checksums.of(sum)).toHaveLength(1)
+  await write(space, 'put', SUMS[0], 'module')
+  await checksums.catchUp()
+  const scan = vi.spyOn(space, 'scan')
+  expect(await checksums.of(SUMS[0])).toMatchObject([{ artifactDirectory: 'com/acme/module' }])
+  expect(await checksums.of(SUMS[1])).toEqual([])
+  expect(scan).toHaveBeenCalledTimes(1)
+})
+
+test('a bucket with too many checksums to load is still searched', async () => {
+  const space = (await openRepository('any')).map.space('index')
+  const dense = Array.from({ length: 70 }, (_, at) => `000${at}`.padEnd(40, 'f'))
+  for (const sum of [...dense, SUMS[0]]) await write(space, 'put', sum, 'library')
+  const checksums = new ChecksumPostings(space)
+  await checksums.catchUp()
+  for (const sum of [...dense, SUMS[0]]) expect(await checksums.of(sum)).toHaveLength(1)
+  const scan = vi.spyOn(space, 'scan')
+  expect(await checksums.of(SUMS[1])).toEqual([])
+  expect(scan).toHaveBeenCalledTimes(1)
 })
 
 test('a change is noticed although the replica no longer retains its write', async () => {
