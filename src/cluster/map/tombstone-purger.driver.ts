@@ -4,6 +4,7 @@
  * in a restart or failover are found again by a listing or comparison.
  */
 import { decodeHex, hex } from '../../base/bytes.ts'
+import { concurrently } from '../../base/concurrently.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err } from '../../base/result.ts'
@@ -19,6 +20,12 @@ export type TombstonePurgerOptions = {
 
 /** Delay before a partial batch is purged, so that many deletes share one purge. */
 const DELAY_MS = 5_000
+
+/**
+ * Partitions that are purged together. Most have only a few tombstones, and their purges then share
+ * their syncs and frames. Full batches do not wait for the job.
+ */
+const CONCURRENT_PURGES = 32
 
 /** Size limits of one purge. Its record is retained, and takes a few milliseconds to apply. */
 const BATCH_KEYS = 512
@@ -86,13 +93,12 @@ export class TombstonePurger {
     if (this.#waiting.size > 0 || this.#partitionToCompact() !== undefined) this.#job.wake(DELAY_MS)
   }
 
-  /** Purges one partition at a time, to leave disk capacity for client writes. */
   async #purgeAll(): Promise<JobResult> {
     let failure: JobResult
-    for (const partition of [...this.#waiting.keys()]) {
+    await concurrently([...this.#waiting.keys()], CONCURRENT_PURGES, async (partition) => {
       const result = await this.#purge(partition, 1)
       if (result !== undefined) failure = result
-    }
+    })
     await this.#compact()
     this.#schedule()
     return failure

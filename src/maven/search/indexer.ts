@@ -30,6 +30,15 @@ export type IndexerParts = {
 /** Quiet period before indexing starts, so that the files of a version are indexed together. */
 const QUIET_MS = 1_000
 
+/**
+ * Quiet period while a build pauses between modules. Indexing them together takes a fraction of the
+ * reads and syncs, and a search does not wait for it (`catchUp`).
+ */
+const BUILD_QUIET_MS = 5_000
+
+/** Number of short pauses in a row that reveal such a build. */
+const BUILD_PAUSES_MIN = 2
+
 /** Maximum time for which continuing deploys postpone indexing. */
 const POSTPONED_MS_MAX = 30_000
 
@@ -54,6 +63,9 @@ const CONCURRENT_UPDATES_MAX = 32
 /** Maximum number of artifacts that a search indexes first, enough for a large build's modules. */
 const CATCH_UP_MAX = 32
 
+/** Number of a build's modules that are indexed at its next pause, so that a search can catch up. */
+const GATHERED_MAX = CATCH_UP_MAX / 2
+
 /**
  * Number of artifacts that a search indexes first if more than `CATCH_UP_MAX` are pending. Its
  * results cannot be complete in that case anyway.
@@ -76,6 +88,8 @@ export class Indexer {
   /** The running updates that were taken from `pending`. */
   readonly #inFlight = new Set<Promise<boolean>>()
   #changedMs = 0
+  /** The number of pauses between changes since the last one of `BUILD_QUIET_MS`. */
+  #shortPauses = 0
   #isDraining = false
   #isClosed = false
 
@@ -165,7 +179,11 @@ export class Indexer {
   }
 
   #onChange(): void {
-    this.#changedMs = this.#parts.store.nowMs()
+    const nowMs = this.#parts.store.nowMs()
+    const pauseMs = nowMs - this.#changedMs
+    if (pauseMs >= QUIET_MS)
+      this.#shortPauses = pauseMs < BUILD_QUIET_MS ? this.#shortPauses + 1 : 0
+    this.#changedMs = nowMs
     this.#updater.forget()
     if (!this.#isDraining) void this.#drainPending()
   }
@@ -175,7 +193,8 @@ export class Indexer {
     this.#isDraining = true
     for (let waitedMs = 0; waitedMs < POSTPONED_MS_MAX; waitedMs += QUIET_MS) {
       await sleep(QUIET_MS)
-      if (this.#isQuiet()) break
+      const isGathering = this.#shortPauses >= BUILD_PAUSES_MIN && this.pending.size < GATHERED_MAX
+      if (this.#isQuiet(isGathering ? BUILD_QUIET_MS : QUIET_MS)) break
     }
     while (this.pending.size > 0 && !this.#isClosed) {
       const requests = this.pending.take(this.concurrency, 'oldest')
@@ -221,8 +240,8 @@ export class Indexer {
     return err(refusal('unavailable', 'This node is stopping.'))
   }
 
-  #isQuiet(): boolean {
-    return this.#parts.store.nowMs() - this.#changedMs >= QUIET_MS
+  #isQuiet(quietMs = QUIET_MS): boolean {
+    return this.#parts.store.nowMs() - this.#changedMs >= quietMs
   }
 }
 

@@ -37,8 +37,11 @@ export type AuditedWrite = {
 
 type Undecided = OutboxKey & Pick<AuditedWrite, 'settle'>
 
-/** Delay before published events are deleted, so that the files of a module share one write. */
-const DELETE_AFTER_MS = 2_000
+/**
+ * Delay before published events are deleted, so that the files of a module share one write, and the
+ * modules of a build share a sync.
+ */
+const DELETE_AFTER_MS = 5_000
 
 const RETRY_MS = 1_000
 

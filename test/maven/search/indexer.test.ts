@@ -11,15 +11,15 @@ const UPDATE_MS = 8
  * Deploys modules in virtual time, on a node that looks idle between the uploads. Returns the time
  * at which each module was indexed.
  */
-async function indexingTimesOf(deployMs: number): Promise<number[]> {
-  const moduleCount = deployMs / MODULE_MS
+async function indexingTimesOf(deployMs: number, moduleMs = MODULE_MS): Promise<number[]> {
+  const moduleCount = deployMs / moduleMs
   const finished = Promise.withResolvers<number[]>()
   const times = []
   let nowMs = 0
   let deployed = 0
   const advance = (ms: number) => {
     nowMs += ms
-    while (deployed < moduleCount && deployed * MODULE_MS <= nowMs) {
+    while (deployed < moduleCount && deployed * moduleMs <= nowMs) {
       indexer.add({ repository: 'releases', artifactDirectory: `com/acme/m${deployed++}` })
     }
   }
@@ -39,6 +39,11 @@ async function indexingTimesOf(deployMs: number): Promise<number[]> {
     { update, forget: () => {} },
   )
   advance(0)
+  // Time passes only while the indexer sleeps or works, so skip its idle periods.
+  while (deployed < moduleCount) {
+    await new Promise(setImmediate)
+    advance(Math.max(0, deployed * moduleMs - nowMs))
+  }
   return finished.promise
 }
 
@@ -53,6 +58,14 @@ test('indexing takes a tenth of each part of a long deploy, and then catches up'
     expect((count * UPDATE_MS) / 5_000).toBeCloseTo(0.1, 1)
   }
   expect(times.at(-1)).toBeLessThan(62_000 + times.length * UPDATE_MS)
+})
+
+test('the modules of a build that pauses between them are indexed together', async () => {
+  const times = await indexingTimesOf(100_000, 2_500)
+  expect(times[0]).toBeLessThan(2_500)
+  const batchStarts = times.filter((ms, at) => at === 0 || ms - times[at - 1] > 1_000)
+  expect(batchStarts.length).toBeLessThan(8)
+  expect(times.at(-1)).toBeLessThan(105_000)
 })
 
 test.each(['hasNewInputs', 'isRebuilt'])('a retry keeps %s, also after a deploy', async (flag) => {
