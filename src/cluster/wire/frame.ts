@@ -53,6 +53,9 @@ const HEADER_BYTES = SEALED_BYTES + MAC_BYTES
 /** Size of a message's label, which holds its channel and length. */
 const LABEL_BYTES = 5
 
+/** Size up to which copying a payload is cheaper than writing a second buffer to the socket. */
+const COPIED_BYTES_MAX = 2 * 1_024
+
 /** Maximum value of a frame's length prefix. */
 export const FRAME_BYTES_MAX = HEADER_BYTES + LABEL_BYTES + PAYLOAD_BYTES_MAX
 
@@ -99,16 +102,17 @@ export class FrameWriter {
   }
 
   /**
-   * Encodes `messages` as the next frame, and returns its buffers. A single payload is returned as
-   * the last buffer without a copy, so that connections can share it. Multiple payloads are copied.
-   * With their labels they must not exceed `SHARED_BYTES_MAX`, or the reader rejects the frame.
+   * Encodes `messages` as the next frame, and returns its buffers. A single large payload is
+   * returned as the last buffer without a copy, so that connections can share it. Others are copied.
+   * With their labels, multiple payloads must not exceed `SHARED_BYTES_MAX`, or the reader rejects
+   * the frame.
    */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const [first] = messages
     const bodyBytes = messages.reduce((sum, { payload }) => sum + LABEL_BYTES + payload.length, 0)
     assert(bodyBytes <= LABEL_BYTES + PAYLOAD_BYTES_MAX, 'a frame exceeds the size limit')
-    const isSingle = messages.length === 1 && first !== undefined
-    const head = transientBytes(BODY_OFFSET + (isSingle ? LABEL_BYTES : bodyBytes))
+    const isSeparate = messages.length === 1 && first !== undefined && bodyBytes > COPIED_BYTES_MAX
+    const head = transientBytes(BODY_OFFSET + (isSeparate ? LABEL_BYTES : bodyBytes))
     const view = new DataView(head.buffer, head.byteOffset)
     view.setUint32(0, HEADER_BYTES + bodyBytes)
     view.setUint8(LENGTH_BYTES, PROTOCOL_VERSION)
@@ -118,14 +122,14 @@ export class FrameWriter {
     for (const { channel, payload } of messages) {
       view.setUint8(offset, channel)
       view.setUint32(offset + CHANNEL_BYTES, payload.length)
-      if (!isSingle) head.set(payload, offset + LABEL_BYTES)
+      if (!isSeparate) head.set(payload, offset + LABEL_BYTES)
       offset += LABEL_BYTES + payload.length
     }
-    const pieces = isSingle ? [head, first.payload] : [head]
+    const pieces = isSeparate ? [head, first.payload] : [head]
     if (this.#seal === undefined) return pieces
     const sealed = head.subarray(LENGTH_BYTES, LENGTH_BYTES + SEALED_BYTES)
     const bodyInHead = head.subarray(BODY_OFFSET)
-    const body = isSingle ? [bodyInHead, first.payload] : [bodyInHead]
+    const body = isSeparate ? [bodyInHead, first.payload] : [bodyInHead]
     head.set(this.#seal.computeMac(sealed, ...body), LENGTH_BYTES + SEALED_BYTES)
     return pieces
   }
