@@ -27,6 +27,7 @@ import type {
   ChunkStage,
   ChunkStore,
   MayRemove,
+  StageOptions,
   StageOutcome,
 } from './chunk-store.ts'
 import { DigestFilter } from './digest-filter.ts'
@@ -74,6 +75,9 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
   return new ChunkFiles(options, damage, isUnclean)
 }
 
+/** Up to this size, a copy into the page cache costs less than a direct write and the first read. */
+const CACHED_UPLOAD_BYTES_MAX = 1_024 * 1_024
+
 /**
  * The unfinished uploads that have published a chunk. The file is removed when the last of them is
  * dropped, unless it `isKept` for another user or `wasPresent` before the first upload.
@@ -112,9 +116,10 @@ class ChunkFiles implements ChunkStore, StagingTarget {
     this.#mayHaveOrphans = isUnclean
   }
 
-  stage({ isReadBack } = { isReadBack: false }): ChunkStage {
+  stage({ isReadBack, sizeBytes = Number.POSITIVE_INFINITY }: StageOptions = {}): ChunkStage {
     assert(!this.#isClosed, 'the chunk store is closed')
-    const stage = new FileStage(this, isReadBack ? 'create' : 'create-uncached')
+    const isCached = isReadBack || sizeBytes <= CACHED_UPLOAD_BYTES_MAX
+    const stage = new FileStage(this, isCached ? 'create' : 'create-uncached')
     this.#stages.add(stage)
     return stage
   }

@@ -8,13 +8,19 @@ import type { Result } from '../base/result.ts'
  */
 export const CHUNK_BYTES = 4 * 1_024 * 1_024
 
+export type StageOptions = {
+  readonly isReadBack?: boolean
+  /** The size of the whole upload, if it is known. */
+  readonly sizeBytes?: number
+}
+
 /** Immutable chunks of bytes on this node's disk, named by their SHA-256. */
 export interface ChunkStore {
   /**
-   * Starts an upload. The caller must always call `end` on it. Set `isReadBack` if the chunks are
-   * read as soon as they are sealed, for forwarding, so that they stay in the page cache.
+   * Starts an upload. The caller must always call `end` on it. Its chunks bypass the page cache,
+   * unless `sizeBytes` is small, or `isReadBack` says that they are read as soon as they are sealed.
    */
-  stage(options?: { readonly isReadBack: boolean }): ChunkStage
+  stage(options?: StageOptions): ChunkStage
   /**
    * Fills `into` with the chunk's bytes, starting at `position`. The bytes are not verified, since
    * the caller has the checksums. The store owns the buffer until the call resolves.

@@ -187,7 +187,8 @@ export class BlobUpload {
     // The buffered bytes belong to the new chunk, so they count as remaining.
     const remainingBytes = sizeBytes - this.#sizeBytes + this.#bufferedBytes
     this.#keptChunk = replicas?.outgoing.reserve(remainingBytes)
-    return chunks.stage({ isReadBack: replicas !== undefined && this.#keptChunk === undefined })
+    const isReadBack = replicas !== undefined && this.#keptChunk === undefined
+    return chunks.stage({ isReadBack, sizeBytes })
   }
 
   #hash(bytes: Uint8Array): void {

@@ -121,7 +121,7 @@ export class ChunkReceiver {
       from,
       digest,
       sizeBytes,
-      stage: this.#chunks.stage(),
+      stage: this.#chunks.stage({ sizeBytes }),
       hash: createHash('sha256'),
       work: Promise.resolve(),
       receivedBytes: 0,
