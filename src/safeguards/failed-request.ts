@@ -1,6 +1,7 @@
-/** Extracts a build's failed request from an error message, a URL or coordinates. */
+/** A build's failed request, and how to read its subject from a URL or coordinates. */
 
 import { decodePath } from '../base/text.ts'
+import { rangeOf } from '../maven/dependencies/index.ts'
 import {
   artifactPath,
   baseVersionOf,
@@ -9,21 +10,36 @@ import {
   readLayout,
 } from '../maven/model/index.ts'
 
-export type FailedRequest = {
-  readonly groupId: string
-  readonly artifactId: string
-  /** Requested version. Undefined for a version range, and for a request for the version list. */
-  readonly version?: string | undefined
-  /** The file's path in the repository, if the text identifies a file. */
-  readonly path?: string | undefined
+export type BuildTool = 'Maven' | 'Gradle' | 'sbt'
+
+/** What a log says about a failure, apart from its artifact. */
+export type BuildFailure = {
+  readonly tool?: BuildTool | undefined
   readonly repository?: string | undefined
   /** The host and port of the URL, without its credentials. */
   readonly host?: string | undefined
   readonly isDeploy: boolean
   readonly status?: number | undefined
+  /** A failure without a status, or one that the tool has remembered from an earlier build. */
+  readonly fault?: 'transfer' | 'offline' | 'unreadable' | 'cached' | 'login-loop' | undefined
+  /** The server's reason for the status, or the tool's reason for the fault. */
+  readonly quote?: string | undefined
   /** Who was denied, if the text includes the server's reason for a 403. */
   readonly denied?: DeniedSender | undefined
 }
+
+export type Subject = {
+  readonly groupId: string
+  readonly artifactId: string
+  /** Requested version. Undefined for a version range, and for a request for the version list. */
+  readonly version?: string | undefined
+  /** A version that is not fixed, such as `[1,2)`, `1.+` or `RELEASE`. */
+  readonly range?: string | undefined
+  /** The file's path in the repository, if the text identifies a file. */
+  readonly path?: string | undefined
+}
+
+export type FailedRequest = BuildFailure & Subject
 
 export type DeniedSender = {
   /** A cluster token's name, `user:<name>` or `trust:<rule>`. */
@@ -32,101 +48,17 @@ export type DeniedSender = {
   readonly token?: { readonly name: string; readonly limit: string } | undefined
 }
 
-type Subject = Pick<FailedRequest, 'groupId' | 'artifactId' | 'version' | 'path'>
-
-/**
- * Phrases that Maven, Gradle and sbt print before the failed coordinates. They are needed because a
- * log also contains the coordinates of the project, of plugins and of successful downloads.
- */
-const BEFORE_COORDINATES = [
-  'Could not (?:find|transfer|resolve)(?: artifact| metadata)?',
-  'Could not find any (?:matches for|version that matches)',
-  'Failure to (?:find|transfer)',
-  'could not be resolved:',
-  'could not resolve plugin artifact',
-  'No versions available for',
-  'Error downloading',
-  'Error resolving version for plugin',
-  'The POM for',
-].join('|')
-
-/** Matches Maven's message for a cached failure, which starts with the coordinates. */
-const CACHED_FAILURE = /(?<!\S)(?=\S+ was not found in )/
-
-const COORDINATES = /([\w.-]+:[^\s:][^\s']*)/
-
-const FAILURE = new RegExp(
-  `(?:(?:${BEFORE_COORDINATES}) '?|${CACHED_FAILURE.source})${COORDINATES.source}`,
-)
-
-/** Matches Gradle's and sbt's failures that name a file only by its URL. */
-const FAILED_URL = /Could not (?:GET|HEAD|PUT|get resource) '|Could not find \S+ \(|\[error\]/
-const ANY_URL = /https?:\/\/[^\s'"()<>]+/
-const REPOSITORY_PATH = /\/repository\/([\w-]+)\/?(.*)/
-const DEPLOY =
-  /Failed to deploy|Failed to publish|Could not PUT|maven-deploy-plugin:\S+ \(\S+\) on project|\((?:\S+ \/ )?publish\)/
-const STATUS =
-  /(?:status(?: code)?|return code is|response code)(?::? |=)([45]\d\d)\b|\(([45]\d\d)\)/i
-
-/** The statuses that build tools put into words. */
-const WORDED_STATUSES = [
-  [401, /unauthorized: http/],
-  [403, /forbidden: http/],
-  [404, /Could not find|Failure to find|was not found in|(?:not found|NotFoundException): http/],
-] as const
-
-/** Matches the start of Maven's and Gradle's general advice, which links to their manuals. */
-const ADVICE = /\[Help 1\]|\* Try:/
-
-/** Match the server's reasons for a 403. A build's log has only their text. */
-const DENIED_TOKEN = /the token '(\S{1,262})' (?:has no permission|may not|is not allowed)/i
-const LIMITED_TOKEN = /the token '([\w-]{1,63})' ([\w ]{1,50}), although (\S{1,256}) may /
-
-/** Matches ANSI colour codes, as found in CI logs. */
-const COLOUR = /\p{Cc}\[[\d;]*m/gu
-
-/** Matches a version that is not fixed: a range, `1.+`, `LATEST`, `RELEASE` or `latest.release`. */
-const DYNAMIC_VERSION = /^[[(]|\+$|^(?:LATEST|RELEASE|latest\.\w+)$/
+/** Matches the URLs of repositories, also as a stage's view, or in the form of Nexus 2 or Artifactory. */
+const REPOSITORY_PATH =
+  /\/(?:repository|artifactory|content\/\w+)\/(?:stage-\w+-in\/)?([\w-]+)\/?(.*)/
 
 /** Matches `<group path>/<artifactId>/<version>`, where the version starts with a digit. */
 const VERSION_DIRECTORY = /^(.+)\/([^/]+)\/(\d[^/]*)\/?$/
 
-/** Parses the first failure in a log. Returns undefined if the text identifies no artifact. */
-export function readFailedRequest(pasted: string): FailedRequest | undefined {
-  const text = pasted.replace(COLOUR, '').trim()
-  const failure = FAILURE.exec(text)
-  const failureIndex = failure?.index ?? Math.max(0, text.search(FAILED_URL))
-  const [rest = ''] = text.slice(failureIndex).split(ADVICE, 1)
-  const urlText = findUrl(rest)
-  const url = URL.canParse(urlText) ? new URL(urlText) : undefined
+export function parseRequestUrl(text: string) {
+  const url = URL.canParse(text) ? new URL(text) : undefined
   const [, repository, path = ''] = REPOSITORY_PATH.exec(url?.pathname ?? '') ?? []
-  const failedCoordinates = failure?.[1]?.replace(/[.,:]$/, '')
-  const subject =
-    failedCoordinates === undefined
-      ? (parsePathSubject(decodePath(path)) ?? parseCoordinatesSubject(text))
-      : parseCoordinatesSubject(failedCoordinates)
-  if (subject === undefined) return undefined
-  const status = findStatus(rest)
-  const denied = status === undefined || status === 403 ? findDenied(rest) : undefined
-  return { ...subject, repository, host: url?.host, isDeploy: DEPLOY.test(text), status, denied }
-}
-
-function findDenied(text: string): DeniedSender | undefined {
-  const [, tokenName, limit = '', user] = LIMITED_TOKEN.exec(text) ?? []
-  if (tokenName !== undefined) return { name: `user:${user}`, token: { name: tokenName, limit } }
-  const [, name] = DENIED_TOKEN.exec(text) ?? []
-  return name === undefined ? undefined : { name }
-}
-
-function findStatus(text: string): number | undefined {
-  const match = STATUS.exec(text)
-  if (match === null) return WORDED_STATUSES.find(([, words]) => words.test(text))?.[0]
-  const [, labeledStatus, parenthesizedStatus] = match
-  return Number(labeledStatus ?? parenthesizedStatus)
-}
-
-function findUrl(text: string): string {
-  return ANY_URL.exec(text)?.[0].replace(/[.,:]+$/, '') ?? ''
+  return { host: url?.host, repository, subject: parsePathSubject(decodePath(path)) }
 }
 
 /** Extracts the coordinates from the path of a file or of a version directory. */
@@ -147,14 +79,14 @@ export function parsePathSubject(path: string): Subject | undefined {
   return ifValid({ groupId: group.replaceAll('/', '.'), artifactId, version })
 }
 
-function parseCoordinatesSubject(text: string): Subject | undefined {
+export function parseCoordinatesSubject(text: string): Subject | undefined {
   if (/\s/.test(text)) return undefined
   const name = text.replace(/\/maven-metadata\.xml$/, '')
   const [groupId = '', artifactId = '', ...others] = name.split(':')
   // `name:version` has no groupId.
   if (others.length === 0 && /^\d/.test(artifactId)) return undefined
-  const isDynamic = DYNAMIC_VERSION.test(others.at(-1) ?? '')
-  if (others.length === 0 || isDynamic) return ifValid({ groupId, artifactId })
+  const range = others.at(-1)
+  if (range === undefined || rangeOf(range)) return ifValid({ groupId, artifactId, range })
   const coordinates = parseCoordinates(name)
   if (!coordinates.ok) return undefined
   const hasExtension = others.length > 1

@@ -2,23 +2,28 @@
  * Builds the reasons that `aether why` and the console show for a version, decisive reason first.
  */
 
-import type { BrowseEntry } from '../api-types/catalog.ts'
+import { abbreviateList } from '../api-types/advisories-text.ts'
+import type { ArtifactDetails, BrowseEntry } from '../api-types/catalog.ts'
 import type { Infer } from '../api-types/endpoint.ts'
 import type { listTrash } from '../api-types/lifecycle.ts'
 import type { ArtifactSource } from '../api-types/repositories.ts'
 import { formatUtcMinute } from '../base/timestamp.ts'
-import { readLayout } from '../maven/model/index.ts'
+import { rangeOf } from '../maven/dependencies/index.ts'
+import { formatGa, readLayout } from '../maven/model/index.ts'
+import { describeAnswer, retryAdvice } from './build-log/advice.ts'
 import type { FailedRequest } from './failed-request.ts'
 
 export type Deletion = Infer<typeof listTrash.output>['items'][number]
 
 export type WhyFacts = {
   readonly source: ArtifactSource
-  /** Trash entries for the version. */
+  /** Trash entries for the version, or else for the artifact, newest first. */
   readonly deletions: readonly Deletion[]
-  /** Files in the version's directory, across all repositories that the caller may read. */
+  /** Entries of `directoryOf`, across all repositories that the caller may read. */
   readonly files: readonly Pick<BrowseEntry, 'repositories' | 'path'>[]
-  readonly request?: Pick<FailedRequest, 'path' | 'status'> | undefined
+  /** The artifact's stored versions, highest first. Needed only for a request without a version. */
+  readonly versions: ArtifactDetails['versions']
+  readonly request: FailedRequest
 }
 
 export type Reason = { readonly text: string } & (
@@ -31,32 +36,53 @@ export type Reason = { readonly text: string } & (
 /** The most entries that `browse` returns at once. A SNAPSHOT has files for each of its builds. */
 export const FILES_MAX = 1_000
 
-export const NO_VALID_TOKEN = 'The build sent no token, or a token that is not valid.'
+/** Number of an artifact's highest versions that are examined: the API's maximum. */
+export const VERSIONS_MAX = 10_000
 
-export const TOKEN_ADVICE =
-  "In Maven's settings, the id of the server must be the id of the repository or mirror. Maven 3.10 also needs the same host and port in the POM as in the settings. sbt reads the token from its credentials file, whose realm and host must match."
+/** Number of the latest trash entries that are examined. */
+export const DELETIONS_MAX = 100
 
-/** Explains sbt's log for a wrong token, which has neither a status nor an artifact. */
-export function explainLoginLoop(log: string): string | undefined {
-  if (!/Server redirected too many +times/.test(log)) return undefined
-  return "The build's token is probably not valid: Java reports a repeated 401 as too many redirects. Check the password in sbt's credentials file."
+/** Maximum deletions shown for a range. The latest are the likely cause. */
+export const DELETIONS_SHOWN_MAX = 3
+
+/** Maximum versions named in a sentence. */
+const VERSIONS_SHOWN_MAX = 5
+
+/**
+ * Returns `group:artifact:version` for the method `explain`. That requires a version, but the
+ * choice of upstreams does not depend on it.
+ */
+export function explainedName(request: FailedRequest): string {
+  return `${formatGa(request)}:${request.version ?? '0'}`
 }
 
+const FORBIDDEN_ADVICE =
+  "Request the URL to see the server's reason. If that works, the build's token may not read it."
+
+/** Explains a request. Call `explainFromLog` first, since it needs no facts. */
 export function reasonsFor(facts: WhyFacts): readonly Reason[] {
-  const { source, deletions, files } = facts
+  const { request } = facts
+  const reasons = request.version === undefined ? rangeReasons(facts) : versionReasons(facts)
+  const answer = describeAnswer(request)
+  const isExplained =
+    request.status === 403 && ['blocked', 'refused'].includes(reasons[0]?.kind ?? '')
+  if (answer === undefined || isExplained) return reasons
+  const isUnexplained = request.status === 403 && request.quote === undefined
+  const first: Reason = isUnexplained
+    ? { kind: 'hidden', text: `${answer} It is not blocked. ${FORBIDDEN_ADVICE}` }
+    : { kind: 'refused', text: answer }
+  return [first, ...reasons]
+}
+
+function versionReasons(facts: WhyFacts): readonly Reason[] {
+  const { source, files } = facts
   const { blocked, refused, found, errors = [] } = source
-  const reasons: Reason[] = []
-  if (facts.request?.status === 401) {
-    reasons.push({ kind: 'hidden', text: `${NO_VALID_TOKEN} ${TOKEN_ADVICE}` })
-  }
-  if (blocked !== undefined) {
-    const text = `Builds cannot download it: ${blocked.target} is blocked (${blocked.reason}).`
-    reasons.push({ kind: 'blocked', text })
-  }
+  const reasons: Reason[] = blocked ? [blockReason(blocked)] : []
   if (refused !== undefined) reasons.push({ kind: 'refused', text: refused })
-  if (found === undefined) {
-    reasons.push(...deletions.map(deletionReason), ...elsewhereReasons(source, files))
-  } else if (reasons.length === 0) reasons.push(...fileReasons(facts))
+  // A version that was deleted several times is restored from its latest deletion.
+  const deletions = facts.deletions.slice(0, 1).map(deletionReason)
+  if (found === undefined) reasons.push(...deletions, ...elsewhereReasons(source, files))
+  else if (reasons.length === 0) reasons.push(...fileReasons(facts))
   const isDeletedOrElsewhere = reasons.some(
     ({ kind }) => kind === 'deleted' || kind === 'elsewhere',
   )
@@ -71,6 +97,58 @@ export function reasonsFor(facts: WhyFacts): readonly Reason[] {
   return [...reasons, originReason(source), ...failures, ...skipReasons(source, needsUpstream)]
 }
 
+/** Explains why a build found no version in a range, or no version at all. */
+function rangeReasons(facts: WhyFacts): readonly Reason[] {
+  const { source, deletions, files, versions, request } = facts
+  const { range = '+' } = request
+  const name = formatGa(request)
+  const isInRange = (version = '') => rangeOf(range)?.(version) ?? false
+  const matching = versions.filter(({ version }) => isInRange(version))
+  const usable = matching.filter(({ blocked }) => !blocked)
+  if (usable.length > 0) {
+    // Maven and sbt name no URL for a range.
+    const asked = request.host ? request : { ...request, repository: source.through }
+    return [unseenReason(`${name} ${listVersions(usable)}`, asked)]
+  }
+  const blocked = source.blocked?.target === name ? source.blocked : matching[0]?.blocked
+  const deleted = deletions.filter((it) => isInRange(it.name.split(':')[2]))
+  const directories = files.filter(({ path }) => isInRange(/[^/]+(?=\/?$)/.exec(path)?.[0]))
+  const causes = [
+    ...(blocked ? [blockReason(blocked)] : []),
+    ...deleted.slice(0, DELETIONS_SHOWN_MAX).map(deletionReason),
+    ...elsewhereReasons(source, directories),
+  ]
+  const stock =
+    versions.length === 0
+      ? `no version of ${name}`
+      : `${name} ${listVersions(versions)}, but no usable version in ${range}`
+  const text = `${source.through} has ${stock}; ${describeUpstreams(source)}.`
+  return [...causes, { kind: 'missing', text }, ...skipReasons(source, causes.length === 0)]
+}
+
+function listVersions(versions: WhyFacts['versions']): string {
+  const names = versions.map(({ version }) => version)
+  return abbreviateList(names, VERSIONS_SHOWN_MAX)
+}
+
+function blockReason({ target, reason }: NonNullable<ArtifactSource['blocked']>): Reason {
+  return { kind: 'blocked', text: `Builds cannot download it: ${target} is blocked (${reason}).` }
+}
+
+/** Explains why a build did not find what is there. */
+function unseenReason(what: string, { status, fault, repository, tool }: FailedRequest): Reason {
+  if (status !== 404) return { kind: 'found', text: `The server has ${what}.` }
+  if (repository === undefined) {
+    const text = `The server has ${what}, but the log shows no request to it. Check the build's repositories and mirrors, and that they allow this kind of version.`
+    return { kind: 'refused', text }
+  }
+  const cause =
+    fault === 'cached'
+      ? `${tool} did not ask, because it remembers an earlier failure.`
+      : "the build did not find it. Either the build's token is not valid or may not read it, or the build ran or cached its result before it was there."
+  return { kind: 'hidden', text: `The server has ${what}, but ${cause} ${retryAdvice(tool)}` }
+}
+
 export function deletionReason(deletion: Deletion): Reason {
   const { name, cause, by, deletedMs } = deletion
   const who = cause === 'clean-up' ? 'A cleanup' : by
@@ -79,7 +157,7 @@ export function deletionReason(deletion: Deletion): Reason {
 
 const OFFLINE_REMEDY = 'To list what builds could not download: aether mirror wanted'
 
-export function skipReasons(
+function skipReasons(
   { spared, blocked }: ArtifactSource,
   withRemedies: boolean,
 ): readonly Reason[] {
@@ -93,7 +171,7 @@ export function skipReasons(
 }
 
 /** Describes which upstreams builds will query, as part of a sentence. */
-export function describeUpstreams({ asked }: ArtifactSource): string {
+function describeUpstreams({ asked }: ArtifactSource): string {
   if (asked.length === 0) return 'Aether will not search any upstream'
   return `builds will try to get it from ${asked.join(' or ')}`
 }
@@ -111,23 +189,19 @@ function originReason(source: ArtifactSource): Reason {
 }
 
 /** Explains why a build got no file from a version that exists. */
-function fileReasons({ source, files, request = {} }: WhyFacts): readonly Reason[] {
+function fileReasons({ source, files, deletions, request }: WhyFacts): readonly Reason[] {
   const { artifact, found } = source
   const wanted = fileKindOf(request.path ?? '')
   const stored = new Set(files.flatMap(({ path }) => fileKindOf(path) ?? []))
   const isComplete = files.length > 0 && files.length < FILES_MAX
   if (wanted !== undefined && isComplete && !stored.has(wanted)) {
     const lack = found?.url === undefined ? 'has no' : 'has no cached'
-    const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.`
-    return [{ kind: 'missing', text }]
+    const need = wanted === 'pom' ? ' Gradle and sbt need a POM.' : ''
+    const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.${need}`
+    const deleted = deletions.filter(({ name }) => fileKindOf(name) === wanted).slice(0, 1)
+    return [...deleted.map(deletionReason), { kind: 'missing', text }]
   }
-  if (request.status === 403) {
-    const text = `${artifact} is there and not blocked, but the build got 403. Check its token.`
-    return [{ kind: 'hidden', text }]
-  }
-  if (request.status !== 404) return []
-  const text = `${artifact} is there now, but the build did not find it. Either the build's token may not read it, or the build ran or cached its result before it was there (run Maven with -U).`
-  return [{ kind: 'hidden', text }]
+  return request.status === 404 ? [unseenReason(artifact, request)] : []
 }
 
 /** Returns a file's extension and classifier, which all builds of a SNAPSHOT share. */
@@ -148,10 +222,9 @@ function elsewhereReasons(source: ArtifactSource, files: WhyFacts['files']): rea
   return [{ kind: 'elsewhere', text }]
 }
 
-/** Returns the path of the directory of `group:artifact:version`. */
-export function versionDirectory(artifact: string): string {
-  const [groupId = '', artifactId, version] = artifact.split(':')
-  return `${groupId.replaceAll('.', '/')}/${artifactId}/${version}`
+/** Returns the path of the requested version's directory, or else of the artifact's. */
+export function directoryOf({ groupId, artifactId, version }: FailedRequest): string {
+  return [...groupId.split('.'), artifactId, version].filter(Boolean).join('/')
 }
 
 function showUtc(timeMs: number): string {

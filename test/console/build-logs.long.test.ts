@@ -11,47 +11,72 @@ let admin: Actor
 
 beforeAll(async () => {
   ;({ admin } = await startCompany())
-  for (const name of ['com.acme:sdk:1.0', 'com.acme:old:1.0']) {
+  const deleted = ['com.acme:oldlib:1.0', 'com.acme:acme-parent:1', 'com.acme:bom:1.0']
+  const blocked = ['com.acme:old:1.0', 'com.acme:oldlib:1.1', 'com.acme:acme-parent:2']
+  const others = ['com.acme:sdk:1.0', 'com.acme:tax:1.0', 'com.acme:money:1.0']
+  for (const name of [...deleted, ...blocked, ...others]) {
     await deploy(admin, name, { '.jar': 'a', '.pom': pomOf(name) })
   }
-  await admin.ok('block com.acme:old:1.0 --reason leaks')
+  await deploy(admin, 'com.vendor:nopom:1.0', { '.jar': 'a' })
+  for (const name of deleted) await admin.ok(`delete ${name}`)
+  for (const name of blocked) await admin.ok(`block ${name} --reason leaks`)
   await admin.ok('grant group:devs deploy')
   const bob = await addLocalUser(admin, 'bob --member-of devs')
   await bob.ok('token create narrow --personal --role read --group org.other')
 })
 
+/** The causes that depend on the server. `read-log.test.ts` has the others. */
 const CAUSES = {
   blocked: /com.acme:old:1.0 is blocked \(leaks\)/,
-  'denied-token': /The token narrow was not allowed|the build got 403/,
-  'failed-range': /is missing a version of com.acme:sdk/,
-  'limited-token': /the build's token may not read it/,
+  'bom-deleted': /admin deleted com.acme:bom:1.0/,
+  conflict: /admin already deployed tax-1.0|answered 409/,
+  deleted: /admin deleted com.acme:oldlib:1.0/,
+  'denied-token': /The token narrow was not allowed|the token 'narrow' has no permission/,
+  'failed-range': /public has com.acme:sdk 1.0, but no usable version in \[2,3\)/,
+  'limited-token': /the build's token is not valid or may not read it/,
   'missing-classifier': /has no file of type jar with classifier linux. It has: jar, pom/,
+  'missing-plugin': /gradle.plugin:1.0 is not in public/,
   'missing-type': /has no file of type zip/,
   'misspelt-repository': /There is no repository .maven-relases/,
-  'no-token': /The build sent no token, or a token that is not valid/,
-  'snapshot-401': /The build sent no token, or a token that is not valid/,
-  'wrong-token': /The build's token is probably not valid/,
+  'no-pom': /has no file of type pom. It has: jar. Gradle and sbt need a POM/,
+  'other-blocked': /com.acme:oldlib:1.1 is blocked/,
+  'parent-blocked': /com.acme:acme-parent:2 is blocked/,
+  'parent-deleted': /admin deleted com.acme:acme-parent:1/,
+  revoked: /token was revoked/,
+  'snapshot-in-releases': /answered 400: .*accepts release versions only/,
+  unknown: /the cause is not known here/,
+  'unseen-range': /The server has com.acme:money 1.0, but .* token is not valid/,
+  'upstream-down': /answered 503/,
+  'wrong-path': /The server has com.acme:sdk:1.0, but the log shows no request to it/,
+}
+
+function knownLogs() {
+  const logs = buildLogs(admin.url)
+  const { name, text } = logs.find(({ name }) => name === 'maven-3.10-range_revoked.txt')
+  const errorsAlone = { name, cause: 'unseen-range', text: text.replace(/^(?!\[ERROR).*\n/gm, '') }
+  return [...logs, errorsAlone].filter(({ cause }) => cause in CAUSES)
 }
 
 test('the page names the cause first, and lists tokens only if nothing else explains it', async () => {
   const page = await openConsole(admin.url, '/why', { refusals: [404] })
   await signIn(page, 'bob')
-  for (const { name, cause, text } of buildLogs(admin.url)) {
+  for (const { name, cause, text } of new Map(knownLogs().map((it) => [it.cause, it])).values()) {
     await page.getByLabel('Error message, URL or coordinates').waitFor()
     await page.reload()
     await fill(page, { 'Error message, URL or coordinates': text })
     await press(page, 'Explain')
-    const card = page.locator('.card', { hasText: /Why a \w+ fails/ })
+    const card = page.locator('.card', { hasText: /Why a \w+ fails|What the log shows/ }).first()
     expect.soft(await card.locator('strong').first().textContent(), name).toMatch(CAUSES[cause])
-    if (cause === 'limited-token') await card.getByText('Your token narrow is limited').waitFor()
-    else expect.soft(await card.textContent(), name).not.toMatch(/Your token|The request went to/)
+    if (cause === 'limited-token' || cause === 'unseen-range') {
+      await card.getByText('Your token narrow is limited').waitFor()
+    } else expect.soft(await card.textContent(), name).not.toMatch(/Your token|The request went to/)
   }
 })
 
 test('aether why gives the same causes', async () => {
-  for (const { name, cause, text } of buildLogs(admin.url)) {
-    if (cause === 'failed-range') continue
+  for (const { name, cause, text } of knownLogs()) {
     const { stdout, stderr } = await aether(['why', text], { env: admin.env })
     expect.soft((stdout + stderr).split('\n')[0], name).toMatch(CAUSES[cause])
+    if (!name.startsWith('maven')) expect.soft(stdout, name).not.toContain('Maven')
   }
 })

@@ -1,3 +1,3 @@
 /** The part of dependency resolution that also runs in a browser. */
 export { EffectivePoms } from './effective-poms.ts'
-export { isUnknown } from './needs.ts'
+export { isUnknown, rangeOf } from './needs.ts'

@@ -1,4 +1,4 @@
-import { browse } from '../../../api-types/catalog.ts'
+import { browse, getArtifact } from '../../../api-types/catalog.ts'
 import { listTrash } from '../../../api-types/lifecycle.ts'
 import { explainArtifact, refreshArtifact } from '../../../api-types/repositories.ts'
 import { RESOURCE_NAME } from '../../../base/names.ts'
@@ -8,39 +8,54 @@ import { callRepository } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
-import { formatGav } from '../../../maven/index.ts'
-import { readFailedRequest } from '../../../safeguards/failed-request.ts'
+import { formatGa } from '../../../maven/index.ts'
+import { explainFromLog, explainWithoutArtifact } from '../../../safeguards/build-log/advice.ts'
+import { readBuildLog } from '../../../safeguards/build-log/read-log.ts'
+import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import {
-  explainLoginLoop,
+  DELETIONS_MAX,
+  directoryOf,
+  explainedName,
   FILES_MAX,
   type Reason,
   reasonsFor,
-  versionDirectory,
+  VERSIONS_MAX,
 } from '../../../safeguards/why.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
-const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
+const COORDINATES = /^([^:/\s]+):([^:/\s]+):([^:/\s]+)$/
 
 /**
  * Implements `aether why`, which explains where a version comes from or why it is missing. `text`
- * is `group:artifact:version`, or the URL of one of the version's files.
+ * is `group:artifact:version`, the URL of one of the version's files, or a build's log.
  */
-export async function why(
-  text: string,
-  { server, repository: repositoryFlag }: Session,
-): CommandOutcome {
-  const request = COORDINATES.test(text) ? undefined : readFailedRequest(text)
-  const reason = request ? undefined : explainLoginLoop(text)
-  if (reason !== undefined) return ok({ data: { reason }, text: reason })
-  const artifact = request?.version ? formatGav({ ...request, version: request.version }) : text
-  if (!COORDINATES.test(artifact)) {
+export async function why(text: string, session: Session): CommandOutcome {
+  const [, groupId, artifactId, version] = COORDINATES.exec(text) ?? []
+  if (groupId && artifactId)
+    return explain({ groupId, artifactId, version, isDeploy: false }, session)
+  const log = readBuildLog(text)
+  const [first, ...others] = log.requests
+  if (first === undefined) {
+    const reason = explainWithoutArtifact(log)
+    if (reason !== undefined) return ok({ data: { reason }, text: plain(reason) })
     return err(badUsage(`"${text}" is not group:artifact:version, or the URL of a version's file`))
   }
-  const repository = repositoryFlag ?? request?.repository ?? 'public'
-  const input = { artifact, repository, withErrors: true }
+  const explained = await explain(first, session)
+  if (!explained.ok || others.length === 0) return explained
+  const names = others.map((it) => [formatGa(it), it.version ?? it.range].filter(Boolean).join(':'))
+  const more = plain(`The build also failed for ${names.join(', ')}.`)
+  return ok({ ...explained.value, text: `${explained.value.text}\n${more}` })
+}
+
+async function explain(request: FailedRequest, session: Session): CommandOutcome {
+  const { server } = session
+  const reason = explainFromLog(request)
+  if (reason !== undefined) return ok({ data: { reason }, text: plain(reason) })
+  const repository = session.repository ?? request.repository ?? 'public'
+  const input = { artifact: explainedName(request), repository, withErrors: true }
   const source = await callRepository(server, explainArtifact, input)
   if (!source.ok) return source
-  const traces = await findTraces(artifact, server)
+  const traces = await findTraces(request, repository, server)
   const lines = reasonsFor({ ...traces, source: source.value, request }).map(formatReason)
   return ok({ data: source.value, text: lines.map(plain).join('\n') })
 }
@@ -58,15 +73,21 @@ export async function refresh(artifact: string, { server }: Session): CommandOut
   return ok({ data: done.value, text })
 }
 
-/** Looks for the version's files in the trash and in all repositories. Read errors are ignored. */
-async function findTraces(artifact: string, server: Server) {
-  const [trash, listing] = await Promise.all([
-    callRepository(server, listTrash, { target: artifact, limit: 1 }),
-    callRepository(server, browse, { path: versionDirectory(artifact), limit: FILES_MAX }),
+/** Looks for the files or versions in the trash and the repositories. Read errors are ignored. */
+async function findTraces(request: FailedRequest, repository: string, server: Server) {
+  const isVersion = request.version !== undefined
+  const artifact = isVersion ? explainedName(request) : formatGa(request)
+  const [trash, listing, details] = await Promise.all([
+    callRepository(server, listTrash, { target: artifact, limit: DELETIONS_MAX }),
+    callRepository(server, browse, { path: directoryOf(request), limit: FILES_MAX }),
+    isVersion
+      ? undefined
+      : callRepository(server, getArtifact, { artifact, repository, limit: VERSIONS_MAX }),
   ])
   return {
     deletions: trash.ok ? trash.value.items : [],
     files: listing.ok ? listing.value.entries : [],
+    versions: details?.ok ? details.value.versions : [],
   }
 }
 

@@ -4,8 +4,7 @@ import { Link } from 'wouter-preact'
 import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
 import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
-import type { FailedRequest } from '../../../safeguards/failed-request.ts'
-import { NO_VALID_TOKEN, TOKEN_ADVICE } from '../../../safeguards/why.ts'
+import type { BuildFailure, FailedRequest } from '../../../safeguards/failed-request.ts'
 import { describePermission, type Permission } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -17,7 +16,6 @@ import { DeployFailure } from './deploy-failure.tsx'
 type Props = { readonly request: FailedRequest }
 
 export function AccessReasons({ request }: Props) {
-  if (request.status === 401) return <NotSignedIn />
   if (request.denied !== undefined) {
     return <DeniedSenderReasons denied={request.denied} needed={neededFor(request)} />
   }
@@ -29,23 +27,24 @@ function neededFor(request: FailedRequest): Permission {
   return { action: isDeploy ? 'deploy' : 'read', repository, groupId: formatGa(request) }
 }
 
-function NotSignedIn() {
+type LogReasonProps = { readonly failure: BuildFailure | undefined; readonly text: string }
+
+/** Shows a cause that the log reveals by itself. */
+export function LogReason({ failure, text }: LogReasonProps) {
   return (
     <div class="advice">
-      <span>
-        <strong>{NO_VALID_TOKEN}</strong> {TOKEN_ADVICE}
-      </span>
-      <TokensButton />
+      <strong>{text}</strong>
+      {(failure?.status === 401 || failure?.fault === 'login-loop') && <TokensButton />}
     </div>
   )
 }
 
 function DeployAccess({ request }: Props) {
-  const { groupId, artifactId, version = '', status } = request
+  const { groupId, artifactId, version = '', status, quote } = request
   const { repository = isSnapshot(version) ? 'snapshots' : 'releases' } = request
   const { name, may } = useSession()
   const needed = { action: 'deploy', repository, groupId } as const
-  const mayBeDenied = status === undefined || status === 403
+  const mayBeDenied = status === 403 && quote === undefined
   if (mayBeDenied && !may('deploy', { repository, groupId, artifactId })) {
     return (
       <strong>
@@ -55,26 +54,30 @@ function DeployAccess({ request }: Props) {
   }
   return (
     <DeployFailure request={request}>
-      {status === 403 && <LimitedTokens needed={needed} />}
+      {mayBeDenied && <LimitedTokens needed={needed} />}
     </DeployFailure>
   )
 }
 
 function ReadAccess({ request: { groupId, artifactId } }: Props) {
-  const { name, may, maySomewhere } = useSession()
-  const target = { groupId, artifactId }
-  if (!maySomewhere('read', target)) {
-    return (
-      <strong>
-        {name} has no permission to read {groupId}. Ask an administrator for a grant.
-      </strong>
-    )
-  }
-  if (may('read', target)) return null
+  const { name, maySomewhere } = useSession()
+  if (maySomewhere('read', { groupId, artifactId })) return null
   return (
-    <p>
-      {name} may read {groupId} only in some repositories. Files in the others are not found.
-    </p>
+    <strong>
+      {name} has no permission to read {groupId}. Ask an administrator for a grant.
+    </strong>
+  )
+}
+
+/** Warns that a missing file may only be hidden from the user. */
+export function PartialAccess({ request: { groupId, artifactId } }: Props) {
+  const { name, may } = useSession()
+  if (may('read', { groupId, artifactId })) return null
+  return (
+    <strong>
+      {name} may read {groupId} only in some repositories. If it was deployed to another, ask an
+      administrator for a grant.
+    </strong>
   )
 }
 
@@ -118,7 +121,7 @@ export function LimitedTokens({ needed }: { readonly needed: Permission }) {
   )
 }
 
-export function TokensButton() {
+function TokensButton() {
   return (
     <Link class="button" href="/tokens">
       Open My tokens

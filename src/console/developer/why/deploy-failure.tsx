@@ -4,7 +4,9 @@ import { Link } from 'wouter-preact'
 import type { getVersion } from '../../../api-types/catalog.ts'
 import type { explainArtifact } from '../../../api-types/repositories.ts'
 import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
+import { describeAnswer } from '../../../safeguards/build-log/advice.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
+import { explainedName } from '../../../safeguards/why.ts'
 import { attempt } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -12,7 +14,6 @@ import { ProblemNotice, Spinner } from '../../components/feedback.tsx'
 import { showDateTime } from '../../format.ts'
 import { originOf } from '../artifact/versions.tsx'
 import { artifactHref } from '../links.ts'
-import { ANY_VERSION } from './load-reasons.ts'
 
 type Props = {
   readonly request: FailedRequest
@@ -34,7 +35,7 @@ export function DeployFailure({ request, children }: Props) {
     const isMissingOrHidden = problem?.status === 404 || problem?.status === 403
     return (
       <>
-        <strong>{describeStatus(request.status)}</strong>
+        <strong>{describeAnswer(request) ?? 'The server did not find the URL.'}</strong>
         {children}
         {!isMissingOrHidden && <ProblemNotice problem={problem} onRetry={reload} />}
       </>
@@ -57,19 +58,12 @@ export function DeployFailure({ request, children }: Props) {
   )
 }
 
-function describeStatus(status: number | undefined): string {
-  if (status === undefined) return 'The log has no response from the server. Check the URL.'
-  const cause =
-    status === 403 ? 'although you may deploy this' : 'which is not a matter of permissions'
-  return `The deploy failed with ${status}, ${cause}. The text after the status in the build's error names the cause.`
-}
-
 /** Asks the server whether the repository is unknown, or the version is blocked. */
 async function loadObstacle(request: FailedRequest, signal: AbortSignal) {
-  const { version = ANY_VERSION, repository, status } = request
-  const input = { artifact: `${formatGa(request)}:${version}`, repository }
+  const { repository, status } = request
+  const input = { artifact: explainedName(request), repository }
   const source = await attempt(callRepository<typeof explainArtifact>('explain', input, signal))
-  if (!source.ok) return source.error.statusCode === 404 ? source.error.message : undefined
+  if (!source.ok) return source.error.statusCode === status ? source.error.message : undefined
   const { blocked } = source.value
   return blocked && status === 403 ? `${blocked.target} is blocked (${blocked.reason}).` : undefined
 }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { refreshArtifact } from '../../../api-types/repositories.ts'
 import { artifactPath, formatGa, METADATA_FILE } from '../../../maven/model/index.ts'
+import { retryAdvice } from '../../../safeguards/build-log/advice.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import { callRepository, request as send } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -50,8 +51,7 @@ export function DownloadCheck({ request, reachesUpstream, onServed }: CheckProps
       <ProblemNotice problem={check.problem} />
       {isServed && (
         <Notice tone="good">
-          The download works. Run Maven with <code>-U</code>, because it caches failed lookups. If
-          the build still fails, check its token.
+          The download works. {retryAdvice(request.tool)} If the build still fails, check its token.
         </Notice>
       )}
     </>

@@ -2,6 +2,8 @@
 import { type ComponentChildren, Fragment } from 'preact'
 import { Link } from 'wouter-preact'
 import type { restoreFromTrash } from '../../../api-types/lifecycle.ts'
+import { retryAdvice } from '../../../safeguards/build-log/advice.ts'
+import type { BuildTool } from '../../../safeguards/failed-request.ts'
 import type { Deletion, Reason } from '../../../safeguards/why.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -16,19 +18,20 @@ type ListProps = {
   readonly reasons: readonly Reason[]
   /** Link to the artifact version's page. */
   readonly versionHref?: string | undefined
+  readonly tool?: BuildTool | undefined
   readonly onRestored: () => void
   /** Content shown after the first, decisive reason. */
   readonly children?: ComponentChildren
 }
 
-export function ReasonList({ reasons, versionHref, onRestored, children }: ListProps) {
+export function ReasonList({ reasons, children, ...remedyProps }: ListProps) {
   return (
     <>
       {reasons.map((reason, index) => (
         <Fragment key={`${index} ${reason.text}`}>
           <div class="advice">
             {index === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
-            <Remedy reason={reason} versionHref={versionHref} onRestored={onRestored} />
+            <Remedy reason={reason} {...remedyProps} />
           </div>
           {index === 0 && children}
         </Fragment>
@@ -39,11 +42,11 @@ export function ReasonList({ reasons, versionHref, onRestored, children }: ListP
 
 type RemedyProps = Omit<ListProps, 'reasons' | 'children'> & { readonly reason: Reason }
 
-function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
+function Remedy({ reason, versionHref, ...restoreProps }: RemedyProps) {
   const isAdministrator = useSession().may('administer')
   switch (reason.kind) {
     case 'deleted':
-      return <RestoreButton deletion={reason.deletion} onRestored={onRestored} />
+      return <RestoreButton deletion={reason.deletion} {...restoreProps} />
     case 'blocked':
       return <PageButton href="/blocks" text="Open Blocks" />
     case 'failed':
@@ -68,15 +71,19 @@ function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
   }
 }
 
-type RestoreProps = Pick<ListProps, 'onRestored'> & { readonly deletion: Deletion }
+type RestoreProps = Pick<ListProps, 'tool' | 'onRestored'> & { readonly deletion: Deletion }
 
-function RestoreButton({ deletion: { name, repository, deletion }, onRestored }: RestoreProps) {
+function RestoreButton({
+  deletion: { name, repository, deletion },
+  tool,
+  onRestored,
+}: RestoreProps) {
   const { may, maySomewhere } = useSession()
   const restore = useAction(async () => {
     const input = { target: name, repository, deletion }
     const { skipped } = await callRepository<typeof restoreFromTrash>('restore', input)
     if (skipped[0] !== undefined) throw new Error(`It remains in the trash: ${skipped[0].reason}`)
-    toast(`Restored ${name}. Run Maven with -U, because it caches failed lookups.`)
+    toast(`Restored ${name}. ${retryAdvice(tool)}`)
     onRestored()
   })
   const [groupId, artifactId] = name.split(':')

@@ -1,18 +1,16 @@
 /** Cards that explain why a build cannot download or deploy an artifact. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
-import {
-  type FailedRequest,
-  parsePathSubject,
-  readFailedRequest,
-} from '../../../safeguards/failed-request.ts'
-import { deletionReason } from '../../../safeguards/why.ts'
+import { explainFromLog } from '../../../safeguards/build-log/advice.ts'
+import { readBuildLog } from '../../../safeguards/build-log/read-log.ts'
+import { type FailedRequest, parsePathSubject } from '../../../safeguards/failed-request.ts'
+import { DELETIONS_SHOWN_MAX, deletionReason } from '../../../safeguards/why.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
-import { AccessReasons, LimitedTokens } from './access-reasons.tsx'
+import { AccessReasons, LimitedTokens, LogReason, PartialAccess } from './access-reasons.tsx'
 import { DownloadCheck } from './download-check.tsx'
 import { type Explanation, loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
@@ -34,7 +32,8 @@ type WhyProps = ChangeProps & {
 export function WhyCard({ request, onChange, children }: WhyProps) {
   const { groupId, artifactId, version, isDeploy } = request
   const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
-  const hasDownloadReasons = mayRead && !isDeploy && request.status !== 401 && !request.denied
+  const logReason = explainFromLog(request)
+  const hasDownloadReasons = mayRead && !isDeploy && !logReason && !request.denied
   const explanation = useLoad(
     async (signal) => (hasDownloadReasons ? loadExplanation(request, signal) : undefined),
     [request],
@@ -44,12 +43,14 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
     onChange?.()
   }
   const isDeleted = explanation.value?.reasons.some(({ kind }) => kind === 'deleted')
-  const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
-  const renderExplanation = ({ reasons, reachesUpstream, nearby = [] }: Explanation) => (
+  const coordinates = [groupId, artifactId, version ?? request.range].filter(Boolean).join(':')
+  const renderExplanation = ({ reasons, reachesUpstream, nearby }: Explanation) => (
     <>
+      {reasons[0]?.kind === 'missing' && <PartialAccess request={request} />}
       <ReasonList
         reasons={reasons}
         versionHref={artifactHref(request, version)}
+        tool={request.tool}
         onRestored={reload}
       >
         {nearby.length > 0 && (
@@ -84,7 +85,11 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
             <code>{coordinates}</code>
           </p>
           <OtherHostNotice host={request.host} />
-          <AccessReasons request={request} />
+          {logReason ? (
+            <LogReason failure={request} text={logReason} />
+          ) : (
+            <AccessReasons request={request} />
+          )}
           {hasDownloadReasons && (
             <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
           )}
@@ -119,7 +124,10 @@ export function WhyForPath({ path, repository, onChange }: PathProps) {
 }
 
 function Deletions({ path, onChange }: ChangeProps & { readonly path: string }) {
-  const { value = [], reload } = useLoad((signal) => loadDeletions(path, signal), [path])
+  const { value = [], reload } = useLoad(
+    (signal) => loadDeletions(path, DELETIONS_SHOWN_MAX, signal),
+    [path],
+  )
   if (value.length === 0) return null
   const onRestored = () => {
     reload()
@@ -142,10 +150,10 @@ type SearchProps = ChangeProps & {
 
 /** Explains a pasted URL or build error, or coordinates for which a search has no hits. */
 export function WhyForSearch({ query, repository, hasHits, onChange }: SearchProps) {
-  const parsed = readFailedRequest(query)
+  const [parsed] = readBuildLog(query).requests
   if (parsed === undefined) return null
   const isUrlOrBuildError = parsed.host !== undefined || /\s/.test(query)
   if (hasHits && !isUrlOrBuildError) return null
-  const request = { ...parsed, repository: parsed.repository ?? repository }
+  const request = parsed.host ? parsed : { ...parsed, repository }
   return <WhyCard request={request} onChange={onChange} />
 }

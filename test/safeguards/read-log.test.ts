@@ -1,0 +1,187 @@
+import { expect, test } from 'vitest'
+import { explainFromLog, explainWithoutArtifact } from '../../src/safeguards/build-log/advice.ts'
+import { readBuildLog } from '../../src/safeguards/build-log/read-log.ts'
+import { buildLogs } from '../support/fixture/build-logs.ts'
+
+const PUBLIC = 'https://repo.test/aether/repository/public'
+const APP = { groupId: 'com.acme', artifactId: 'app' }
+const GOAL =
+  '[ERROR] Failed to execute goal on project shop: Could not resolve dependencies for project com.shop:shop:jar:2'
+
+test.each([
+  ['com.acme:app:1.0', { version: '1.0', path: undefined, isDeploy: false }],
+  ['com.acme:app', { version: undefined }],
+  [`${PUBLIC}/com/acme/app/1.0/app-1.0.jar.sha1`, { version: '1.0', repository: 'public' }],
+  ['http://h/repository/stage-1a-in/public/com/acme/app/1/', { repository: 'public' }],
+  [`${PUBLIC}/com/acme/app/1.0/`, { version: '1.0', host: 'repo.test' }],
+  [`${PUBLIC}/com/acme/app/maven-metadata.xml`, { version: undefined }],
+  [`${PUBLIC}/com/acme/app/1-SNAPSHOT/app-1-20260101.120000-3.pom`, { version: '1-SNAPSHOT' }],
+  ['https://me:secret@repo.test/repository/a/com/acme/app/1/app-1.pom', { host: 'repo.test' }],
+  [
+    `Downloading from aether: ${PUBLIC}/org/x/y/1/y-1.pom\n${GOAL}: Could not find artifact com.acme:app:jar:tests:1.0 in aether (${PUBLIC}/) -> [Help 1]`,
+    { version: '1.0', repository: 'public', path: 'com/acme/app/1.0/app-1.0-tests.jar' },
+  ],
+  [
+    `${GOAL}: The following artifacts could not be resolved: com.acme:app:jar:1.0 (absent): com.acme:app:jar:1.0 was not found in ${PUBLIC} during a previous attempt.`,
+    { version: '1.0', repository: 'public' },
+  ],
+  [
+    `${GOAL}: com.acme:app:jar:1.0 was not found in ${PUBLIC} during a previous attempt.`,
+    { version: '1.0', repository: 'public', path: 'com/acme/app/1.0/app-1.0.jar' },
+  ],
+  [
+    `${GOAL}: Failed to collect dependencies at com.acme:lib:jar:3: Failed to read artifact descriptor for com.acme:lib:jar:3: com.acme:app:pom:1.0 was not found in ${PUBLIC} during a previous attempt.`,
+    { version: '1.0', path: 'com/acme/app/1.0/app-1.0.pom' },
+  ],
+  [
+    `[ERROR] Error resolving version for plugin 'com.acme:app' from the repositories [local (/home/me/.m2/repository), aether (${PUBLIC})]: Plugin not found in any plugin repository -> [Help 1]`,
+    { version: undefined, repository: 'public' },
+  ],
+  [
+    '> Could not find any matches for com.acme:app:1.+ as no versions of com.acme:app are available.',
+    { version: undefined },
+  ],
+  ['> Could not find any version that matches com.acme:app:[1,2).', { version: undefined }],
+  ["- Plugin Repositories (could not resolve plugin artifact 'com.acme:app:1')", { version: '1' }],
+  [
+    `${GOAL}: No versions available for com.acme:app:jar:[1,2) within specified range`,
+    { version: undefined },
+  ],
+  [
+    'Failed to execute goal org.apache.maven.plugins:maven-deploy-plugin:3.1.1:deploy (default-deploy) on project app: Failed to deploy artifacts: Could not transfer artifact com.acme:app:pom:1.0 from/to aether (http://h:1/repository/releases): status code: 403, reason phrase: Forbidden (403)',
+    { version: '1.0', repository: 'releases', isDeploy: true, status: 403 },
+  ],
+  [
+    `Could not transfer metadata com.acme:app:1-SNAPSHOT/maven-metadata.xml from/to aether (${PUBLIC}): status code: 401`,
+    { version: '1-SNAPSHOT', status: 401 },
+  ],
+  [
+    `> Could not resolve all files for configuration ':compileClasspath'.\n > \u001b[31mCould not find com.acme:app:1.0.\u001b[0m\n Searched in the following locations:\n - ${PUBLIC}/com/acme/app/1.0/app-1.0.pom`,
+    { version: '1.0', repository: 'public' },
+  ],
+  [
+    `See https://docs.test/x\n> Could not PUT '${PUBLIC}/com/acme/app/1.0/app-1.0.jar'. Received status code 403 from server: Forbidden`,
+    { version: '1.0', isDeploy: true, status: 403 },
+  ],
+])('reads %s', (text, expected) => {
+  const [read] = readBuildLog(text).requests
+  expect({ version: undefined, ...read }).toMatchObject({ ...APP, ...expected })
+})
+
+test.each([
+  '',
+  'guava',
+  'log4j-core:2.14.1',
+  'BUILD FAILURE: see above',
+  `Downloading from aether: ${PUBLIC}/com/acme/app/1/app-1.pom\nKilled`,
+  PUBLIC,
+  `${PUBLIC}/..%2F..%2Fapi/v1/1/v1-1.pom`,
+  `${PUBLIC}/com/..%2Fmaven-metadata.xml`,
+  `${PUBLIC}/%E0%A4%A`,
+])('finds no artifact in "%s"', (text) => {
+  expect(readBuildLog(text).requests).toEqual([])
+})
+
+const SDK = { artifactId: 'sdk', version: '1.0', repository: 'public', isDeploy: false }
+
+const failed = (artifactId, version, status) => ({ artifactId, version, status, isDeploy: false })
+
+/** The first request of each cause. It is undefined if the log names no artifact. */
+const REQUESTS = {
+  blocked: { ...SDK, artifactId: 'old', status: 403, denied: undefined },
+  'bom-deleted': failed('bom', '1.0', 404),
+  'broken-pom': { artifactId: 'broken', fault: 'unreadable' },
+  conflict: { artifactId: 'tax', repository: 'releases', isDeploy: true, status: 409 },
+  deleted: { ...failed('oldlib', '1.0', 404), repository: 'public' },
+  'denied-token': { ...SDK, status: 403, denied: { name: 'narrow' } },
+  expired: { status: 401, quote: expect.stringMatching(/^Token expired/) },
+  'failed-range': { artifactId: 'sdk', range: '[2,3)', isDeploy: false },
+  'limited-token': { ...SDK, status: 404 },
+  'missing-classifier': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0-linux.jar' },
+  'missing-plugin': failed('com.acme.conventions.gradle.plugin', '1.0', 404),
+  'missing-type': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0.zip' },
+  'misspelt-repository': { ...APP, repository: 'maven-relases', isDeploy: true, status: 404 },
+  'no-connection': { fault: 'transfer', quote: expect.stringMatching(/Connection refused\)?$/) },
+  'no-pom': { path: 'com/vendor/nopom/1.0/nopom-1.0.pom', status: 404 },
+  'no-token': { ...APP, repository: 'releases', isDeploy: true, status: 401 },
+  offline: { fault: 'offline' },
+  'other-blocked': failed('oldlib', '1.1', 403),
+  'parent-blocked': failed('acme-parent', '2', 403),
+  'parent-deleted': failed('acme-parent', '1', 404),
+  revoked: { status: 401, quote: expect.stringMatching(/^Wrong credentials/) },
+  'snapshot-401': { ...APP, version: '1-SNAPSHOT', isDeploy: true, status: 401 },
+  'snapshot-in-releases': { ...APP, version: '1-SNAPSHOT', isDeploy: true, status: 400 },
+  'token-needed': { ...SDK, status: 401 },
+  unauthorized: { artifactId: 'money', status: 401 },
+  'upstream-down': failed('lib', '1.0', 503),
+  'wrong-path': { artifactId: 'sdk', repository: undefined, status: 404 },
+}
+
+/** The explanations that need no server. */
+const EXPLANATIONS = {
+  'broken-pom': /cannot read it: “XML document structures/,
+  expired: /Token expired.* Create a new token/,
+  'no-connection': /^The transfer from repo.test failed without an HTTP status/,
+  'no-token': /^The build sent no token, or a token that is not valid/,
+  offline: /ran offline/,
+  'prefix-401': /^The build's token was revoked/,
+  revoked: /^The build's token was revoked.* Create a new token/,
+  'snapshot-401': /^The build's token was revoked, or was copied wrongly/,
+  success: /^The build in this log succeeded/,
+  'token-needed': /^The build sent no token\./,
+  unauthorized: /^The build sent no token, or a token that is not valid/,
+  unknown: /the cause is not known here. The build says: “(.*Compilation f|Unable to find a)/,
+  'unknown-prefix': /^Maven knows no plugin with this prefix/,
+  'wrong-token': /^The build's token is probably not valid/,
+}
+
+const OWN_WORDS = {
+  Maven: /Maven|settings\.xml/,
+  Gradle: /gradle|pluginManagement/i,
+  sbt: /sbt|realm/,
+}
+
+const prefixed = (prefix) => (log) => log.replace(/^/gm, prefix)
+
+const COPIES = {
+  'as printed': (log) => log,
+  'with CRLF': (log) => log.replaceAll('\n', '\r\n'),
+  "in GitHub's raw log": (log) =>
+    prefixed('2027-01-09T15:28:32.4270000Z ')(`${log}##[error]Process completed with exit code 1.`),
+  "from GitHub's page": (log) =>
+    `${log}Error: Process completed with exit code 1.`
+      .replace(/^\[ERROR\]/gim, 'Error: ')
+      .replace(/^\[WARN(ING)?\]/gim, 'Warning: '),
+  'from Jenkins': prefixed('[2027-01-09T15:28:32.427Z] '),
+  'from Docker': prefixed('#12 4.211 '),
+  'without escape characters': (log) => log.replace(/\p{Cc}(?=\[[\d;]*m)/gu, ''),
+  'after a build that worked': (log) =>
+    `[WARNING] The POM for org.x:y:jar:1 is missing\n[INFO] Downloaded ${PUBLIC}/org/x/y/1/y-1.jar\n${log}`,
+}
+
+test.each(buildLogs())(
+  'reads the real log $name, however it was copied',
+  ({ name, cause, text }) => {
+    for (const [how, copy] of Object.entries(COPIES)) {
+      const log = readBuildLog(copy(text))
+      const [request] = log.requests
+      expect(request, how).toEqual(REQUESTS[cause] && expect.objectContaining(REQUESTS[cause]))
+      expect(request?.host ?? 'repo.test', how).toBe('repo.test')
+      const explanation = request ? explainFromLog(request) : explainWithoutArtifact(log)
+      expect(explanation ?? '', how).toMatch(EXPLANATIONS[cause] ?? /^$/)
+      for (const [tool, words] of Object.entries(OWN_WORDS)) {
+        if (name.startsWith(tool.toLowerCase())) expect(request?.tool ?? tool, how).toBe(tool)
+        else expect(explanation ?? '', how).not.toMatch(words)
+      }
+    }
+  },
+)
+
+test.each(['gradle-continue_deleted', 'maven-3.10-modules_blocked', 'sbt-several_deleted'])(
+  '%s has two failed requests',
+  (wanted) => {
+    const { text } = buildLogs().find(({ name }) => name === `${wanted}.txt`)
+    const found = readBuildLog(text).requests.map((it) => `${it.artifactId} ${it.status}`)
+    expect(found.sort()).toEqual(['old 403', 'oldlib 404'])
+  },
+)

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest'
+import { reasonsFor } from '../../src/safeguards/why.ts'
+
+const SOURCE = { artifact: 'g:a:2', through: 'public', asked: [], spared: [] }
+const FOUND = { ...SOURCE, found: { repository: 'releases', publisher: 'ci', timeMs: 0 } }
+const ASKED = { groupId: 'g', artifactId: 'a', status: 404, host: 'h', repository: 'public' }
+const deletion = (name) => ({ name, by: 'ann', deletedMs: 0 })
+
+function firstReason(request, facts) {
+  const empty = { source: SOURCE, deletions: [], files: [], versions: [] }
+  return reasonsFor({ ...empty, ...facts, request: { ...ASKED, ...request } })[0].text
+}
+
+test.each([
+  ['public has no version of g:a', { deletions: [deletion('g:a:1')] }],
+  ['public has g:a 3, 1, but no usable', { versions: [{ version: '3' }, { version: '1' }] }],
+  ['ann deleted g:a:2.1', { deletions: [deletion('g:a:1'), deletion('g:a:2.1')] }],
+  ['g:a:2 is blocked', { versions: [{ version: '2', blocked: { target: 'g:a:2' } }] }],
+  ['It is in team', { files: [{ path: 'g/a/2/', repositories: ['team'] }] }],
+  ['The server has g:a 2, but the build did not', { versions: [{ version: '2' }] }],
+])('a range is explained by "%s"', (text, facts) => {
+  expect(firstReason({ range: '[2,3)' }, facts)).toContain(text)
+})
+
+test.each([
+  ['Maven did not ask', { tool: 'Maven', fault: 'cached' }],
+  ['--refresh-dependencies', { tool: 'Gradle' }],
+  ['the log shows no request to it', { repository: undefined }],
+  ['answered 403: “Too new”', { status: 403, quote: 'Too new' }],
+  ['ann deleted g/a/2/a-2.jar', { path: 'g/a/2/a-2.jar' }],
+])('a version that exists is explained by "%s"', (text, request) => {
+  const files = [{ path: 'g/a/2/a-2.pom', repositories: ['releases'] }]
+  const facts = { source: FOUND, files, deletions: [deletion('g/a/2/a-2.jar')] }
+  expect(firstReason({ version: '2', ...request }, facts)).toContain(text)
+})
