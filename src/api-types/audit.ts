@@ -51,6 +51,8 @@ export const listAudit = endpoint({
   query: z.object({
     count: Text,
     by: Text,
+    /** Text to search for in the name of the user or token. */
+    byText: Text,
     action: Text,
     /** Text to search for in the subject, the detail and the coordinates. */
     subject: Text,

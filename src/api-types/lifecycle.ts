@@ -86,7 +86,7 @@ export const listTrash = adminSpec({
   readOnly: true,
   input: z.strictObject({
     ...TrashFilter,
-    /** Lists only items whose names contain this text. */
+    /** Lists only items whose names contain this text in any case, or that it selects as `target`. */
     text: z.optional(z.string()),
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),

@@ -109,7 +109,7 @@ test('a delete and a purge take nothing that has arrived since their previews', 
   expect(await statusOf('com.gone:app:2')).toBe(404)
 
   await page.goto(`${admin.url}/console/trash?target=com.gone`)
-  await press(page, 'Purge all of these')
+  await press(page, 'Purge all of com.gone')
   await see(page, 'permanently deletes 2 items')
   await admin.deploy('com.gone:app:3')
   await admin.ok('delete com.gone:app:3')

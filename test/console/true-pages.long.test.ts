@@ -119,11 +119,16 @@ describe('the repository', () => {
     const page = await open('/search?q=Basket')
     await page.locator('[data-result]').click()
     await page.waitForURL(/\/artifacts\/com.acme.shop\/lib/)
+    await page.goBack()
+    await page.getByRole('link', { name: /Basket$/ }).click()
+    await see(page, 'no source')
     await page.goto('about:blank')
     await admin.ok('delete com.acme.shop:lib:1')
-    await page.goto(`${admin.url}/console/trash?target=lib`)
-    await see(page, 'com.acme.shop:lib:1')
-    expect(await page.getByText('Purge all of these').count()).toBe(0)
+    for (const part of ['lib', 'Shop:li', 'com.acme.shop:l']) {
+      await page.goto(`${admin.url}/console/trash?target=${part}`)
+      await see(page, 'com.acme.shop:lib:1')
+      expect(await page.getByText('Purge all of').count()).toBe(0)
+    }
   })
 })
 

@@ -35,13 +35,7 @@ export function TrashPage() {
   const [deletion] = useQueryParameter('deletion')
   const filter = { target: target || undefined, deletion: deletion || undefined }
   const isFiltered = target !== '' || deletion !== ''
-  // A single word is searched for. Restore and purge select only by whole names.
-  const search = /^[^.:/]+$/.test(target) ? { target: undefined, text: target } : undefined
-  const trash = useLoad(
-    (signal) =>
-      callRepository<typeof listTrash>('trash', { ...filter, ...search, limit: ITEMS_MAX }, signal),
-    [filter],
-  )
+  const trash = useLoad((signal) => loadTrash(filter, signal), [filter])
   const [skipped, setSkipped] = useState<Infer<typeof restoreFromTrash.output>['skipped']>([])
   const [left, setLeft] = useState<LeftModules>()
   const restoreItems = async (selection: Filter) => {
@@ -55,16 +49,16 @@ export function TrashPage() {
     trash.reload()
   }
   const restore = useAction(restoreItems)
-  const total = trash.value?.total
-  const actions = !search && total !== undefined && total.items > 0 && (
+  const all = `all of ${target || 'these'}`
+  const actions = trash.value?.hasSelection && (
     <>
       {deletion !== '' && (
         <Button isBusy={restore.isBusy} onClick={() => restore.run(filter)}>
-          Restore all of these
+          Restore {all}
         </Button>
       )}
       <PurgeButton
-        text={isFiltered ? 'Purge all of these' : 'Empty the trash'}
+        text={isFiltered ? `Purge ${all}` : 'Empty the trash'}
         selection={filter}
         onPurged={trash.reload}
       />
@@ -78,7 +72,7 @@ export function TrashPage() {
     >
       <FilterBar
         filters={[
-          { name: 'target', label: 'Group, artifact or version', placeholder: 'com.acme:app' },
+          { name: 'target', label: 'Name contains', placeholder: 'com.acme:app' },
           { name: 'deletion', label: 'Deletion' },
         ]}
       />
@@ -106,6 +100,16 @@ export function TrashPage() {
       </Loaded>
     </Page>
   )
+}
+
+/** Lists the items with `target` anywhere in their name. Restore and purge take only whole names. */
+async function loadTrash({ target, deletion }: Filter, signal: AbortSignal) {
+  const list = (input: Filter & { text?: string | undefined }, limit: number) =>
+    callRepository<typeof listTrash>('trash', { ...input, deletion, limit }, signal)
+  const listing = await list({ text: target }, ITEMS_MAX)
+  // A part of a name may not be a valid target.
+  const selected = target ? await list({ target }, 1).catch(() => undefined) : listing
+  return { ...listing, hasSelection: Boolean(selected?.total.items) }
 }
 
 type PurgeProps = {

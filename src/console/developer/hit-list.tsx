@@ -1,7 +1,7 @@
 import { Link } from 'wouter-preact'
 import type { SearchHit } from '../../api-types/catalog.ts'
 import { formatGav } from '../../maven/model/coordinates.ts'
-import { sourceHref } from '../code/links.ts'
+import { classHref } from '../code/links.ts'
 import { Badge } from '../components/feedback.tsx'
 import { Time } from '../components/time.tsx'
 import { showCount } from '../format.ts'
@@ -56,7 +56,7 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
       {summary && <p class="clipped faint">{summary}</p>}
       {matches.map((match) => (
         <p key={match} class="mono">
-          {hit.path ?? <Link href={sourceHref(hit, '', { class: match })}>{match}</Link>}
+          {hit.path ?? <Link href={classHref(match, `${artifactId}-${version}.jar`)}>{match}</Link>}
         </p>
       ))}
     </li>

@@ -20,6 +20,8 @@ export type AuditEntry = AuditEvent & {
 export type AuditFilter = {
   /** A token or user name. The prefix `token:` or `user:` is optional, and excludes the other. */
   readonly by?: string | undefined
+  /** Like `by`, but also matches any part of a name, in any case. */
+  readonly byText?: string | undefined
   /** Also matches a longer action with these first words, such as `apply as a canary`. */
   readonly action?: string | undefined
   /** Case-insensitive substring of the subject, the detail or the artifact's coordinates. */
@@ -53,16 +55,19 @@ export function entryOf(event: AuditEvent, timeMs: number): AuditEntry {
 }
 
 export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
-  const { by, action, subject, repository } = filter
+  const { by, byText, action, subject, repository } = filter
   if (repository !== undefined && !concernsRepository(entry, repository)) return false
   if (by !== undefined && !isBy(entry, by)) return false
+  if (byText !== undefined && !isBy(entry, byText) && !contains(entry.by, byText)) return false
   if (action !== undefined && !`${entry.action} `.startsWith(`${action} `)) return false
   if (subject === undefined) return true
   const { groupId, artifactId, version } = entry.artifact ?? {}
   const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
-  const searchText = subject.toLowerCase()
-  const texts = [entry.subject, entry.detail, coordinates]
-  return texts.some((text) => text?.toLowerCase().includes(searchText))
+  return [entry.subject, entry.detail ?? '', coordinates].some((text) => contains(text, subject))
+}
+
+function contains(text: string, part: string): boolean {
+  return text.toLowerCase().includes(part.toLowerCase())
 }
 
 function isBy({ by }: AuditEntry, name: string): boolean {

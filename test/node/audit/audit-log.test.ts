@@ -49,6 +49,17 @@ async function openLog() {
   return { log, append, readAll, writer }
 }
 
+test.each([
+  [{ byText: 'I' }, 1],
+  [{ byText: 'token:ci' }, 1],
+  [{ byText: 'cd' }, 0],
+  [{ by: 'i' }, 0],
+])('%j finds %i entries of the token ci', async (filter, count) => {
+  const { append, readAll } = await openLog()
+  append(NOW_MS)
+  expect(await readAll({ ...filter, count: 10 })).toHaveLength(count)
+})
+
 test('pages give each matching entry once, newest first, from both formats', async () => {
   const { append, readAll } = await openLog()
   const entries = Array.from({ length: 2_500 }, (_, at) => ({

@@ -37,7 +37,7 @@ export function AuditLog() {
   const [untilDate] = useQueryParameter('until')
   const query = {
     subject: subject || undefined,
-    by: by || undefined,
+    byText: by || undefined,
     action: action || undefined,
     sinceMs: parseLocalTime(sinceDate, '00:00:00'),
     untilMs: parseLocalTime(untilDate, '23:59:59.999'),

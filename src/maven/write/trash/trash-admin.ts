@@ -234,13 +234,20 @@ function buildItemFilter(
     return err(forbidden())
   }
   const isPermitted = permittedItems(parts, principal, action)
+  const matchesText = text === undefined ? undefined : textFilter(text)
   return ok((item) => {
     if (repository !== undefined && item.repository !== repository) return false
     if (deletion !== undefined && item.deletion.id !== deletion) return false
     if (selector.value !== undefined && !isSelected(item, selector.value)) return false
-    if (text !== undefined && !itemName(item).includes(text)) return false
-    return isPermitted(item)
+    return (matchesText?.(item) ?? true) && isPermitted(item)
   })
+}
+
+function textFilter(text: string): ItemFilter {
+  const part = text.toLowerCase()
+  const selector = parseSelector(text)
+  return (item) =>
+    itemName(item).toLowerCase().includes(part) || (selector.ok && isSelected(item, selector.value))
 }
 
 function permittedItems(parts: TrashAdminParts, principal: Principal, action: Action): ItemFilter {

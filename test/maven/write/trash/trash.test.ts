@@ -17,6 +17,19 @@ test('a deleted version comes back with its bytes, as a final release', async ()
   expect((await admin('trash', {})).total).toEqual({ items: 0, files: 0, bytes: 0 })
 })
 
+test('a search finds any part of a name, and a purge only whole names', async () => {
+  const { deploy, admin } = await openLifecycle()
+  for (const target of [APP, 'com.acme:app-core:2']) {
+    await deploy(target)
+    await admin('delete', { target })
+  }
+  const find = async (text) => namesIn(await admin('trash', { text })).sort()
+  for (const text of ['1.0', 'ACME:app:', 'com/acme/app/']) expect(await find(text)).toEqual([APP])
+  expect(await find('com.acme:ap')).toHaveLength(2)
+  expect(await admin('purge', { target: 'com.acme:app' })).toMatchObject({ items: 1 })
+  expect(await find('com.acme:app')).toEqual(['com.acme:app-core:2'])
+})
+
 test('a version of more files than one write holds goes and comes back whole', async () => {
   const { deploy, admin, get } = await openLifecycle()
   const more = Array.from({ length: 40 }, (_, index) => `-c${index}.jar`)
