@@ -40,7 +40,7 @@ export type StageFault = Infer<typeof StageFault>
 
 const Contents = {
   ...Amount,
-  /** `g:a:v`, or the directory of files outside Maven's layout. Empty once the stage is closed. */
+  /** `g:a:v`, or the directory of files outside Maven's layout. */
   artifacts: z.array(z.object({ artifact: z.string(), ...Amount })),
   warnings: z.array(z.string()),
 }

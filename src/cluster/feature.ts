@@ -18,6 +18,8 @@ export const FEATURES = {
   'take-back': 14,
   /** The `Purpose` in a handshake, and `tunnels` in the vitals. */
   tunnels: 14,
+  /** The entry with a closed stage's modules. Ungated: older nodes never read it. */
+  'stage-modules': 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

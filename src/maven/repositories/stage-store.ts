@@ -41,6 +41,12 @@ export type StageRecord = {
   readonly isEmptied?: boolean
 }
 
+/** What a closed stage held. `first` has as many of the `total` modules as fit into an entry. */
+export type StageModules = {
+  readonly total: number
+  readonly first: readonly (Amount & { readonly artifact: string })[]
+}
+
 export type StoredStage = { readonly stage: StageRecord; readonly version: Version }
 
 /**
@@ -51,6 +57,7 @@ export type StoredStage = { readonly stage: StageRecord; readonly version: Versi
 export const PUBLICATIONS = 'publications:'
 
 const KEY_PREFIX = 'stage:'
+const MODULES_PREFIX = 'stage-modules:'
 
 /** Prefix of a stage's repository name. The space prevents a collision with other repositories. */
 const NAME_PREFIX = 'stage '
@@ -137,12 +144,20 @@ export class StageStore {
     })
   }
 
-  remove(id: string): Promise<Result<void, Refusal>> {
-    return this.#write({ kind: 'delete', sortKey: KEY_PREFIX + id })
+  /** The modules have their own entry, which keeps the list of all stages small. */
+  modulesOf(id: string): JsonEntry<StageModules> {
+    return new JsonEntry(this.#store, this.#store.tree, PUBLICATIONS, MODULES_PREFIX + id)
   }
 
-  async #write(operation: MapOperation): Promise<Result<void, Refusal>> {
-    const written = await this.#store.write(this.#store.tree, PUBLICATIONS, [operation])
+  remove(id: string): Promise<Result<void, Refusal>> {
+    return this.#write(
+      { kind: 'delete', sortKey: KEY_PREFIX + id },
+      { kind: 'delete', sortKey: MODULES_PREFIX + id },
+    )
+  }
+
+  async #write(...operations: MapOperation[]): Promise<Result<void, Refusal>> {
+    const written = await this.#store.write(this.#store.tree, PUBLICATIONS, operations)
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }
 }

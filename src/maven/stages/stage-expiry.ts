@@ -10,6 +10,7 @@ import {
   stageRepository,
 } from '../repositories/stage-store.ts'
 import { SERVER } from '../write/entry-points.ts'
+import { closedModules, describeModules } from './closed-modules.ts'
 import { deleteDirectories, deleteFiles, type StageFileParts } from './stage-files.ts'
 
 export type ExpiryParts = CompletionParts & StageFileParts & { readonly audit: AuditRecorder }
@@ -81,9 +82,10 @@ export class StageExpiry {
         return isDroppedHere ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined
       })
       if (!dropped.ok) return dropped
-      const subject = stageName(stage.id)
-      if (isDroppedHere)
-        audit.enqueue({ by: SERVER, action: 'drop-stage', subject, detail: outcome })
+      if (isDroppedHere) {
+        const detail = `${outcome}; ${await describeModules(this.#parts, stage)}`
+        audit.enqueue({ by: SERVER, action: 'drop-stage', subject: stageName(stage.id), detail })
+      }
       if (dropped.value !== undefined) current.push(dropped.value)
     }
     return ok(current)
@@ -92,6 +94,8 @@ export class StageExpiry {
   /** Deletes the files of a published or dropped stage. */
   async empty(stage: StageRecord): Promise<Result<unknown, Refusal>> {
     if (stage.isEmptied) return ok(undefined)
+    const remembered = await closedModules(this.#parts, stage)
+    if (!remembered.ok) return remembered
     const deleted = await this.#deleteFiles(stage)
     if (!deleted.ok) return deleted
     return this.#parts.stageStore.update(stage.id, () => ({ isEmptied: true }))

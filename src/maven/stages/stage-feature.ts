@@ -58,6 +58,7 @@ export function stageFeature(parts: Parts, contents: StagesParts['contents']) {
     remover: parts.remover,
     reader: parts.reader,
     policy: parts.policy,
+    blocks: parts.blocks,
     claims: parts.claims,
     ownership: parts.ownership,
     claimCheck: parts.claimCheck,

@@ -2,8 +2,8 @@
 import type { PublishedStage, Stage } from '../../api-types/stages.ts'
 import { STAGE_PREFIX } from '../../base/stage-marker.ts'
 import { moduleName } from '../lifecycle/publication/module-plan.ts'
-import type { StageRecord } from '../repositories/stage-store.ts'
-import { addAmounts, NOTHING } from '../store/entry-move.ts'
+import type { StageModules, StageRecord } from '../repositories/stage-store.ts'
+import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
 import { type CheckedStage, NO_LEVEL } from './stage-checks.ts'
 import { expiresMs } from './stage-expiry.ts'
 
@@ -24,10 +24,13 @@ export function viewOf(stage: StageRecord, artifact = stage.publication?.artifac
   }
 }
 
-export function summaryViewOf(stage: StageRecord): PublishedStage {
+/** Returns a stage without checking it. Pass `modules` for a closed stage. */
+export function summaryViewOf(stage: StageRecord, modules?: StageModules): PublishedStage {
   const publication = stage.state === 'dropped' ? undefined : stage.publication
-  const { files, bytes } = publication ?? NOTHING
-  return { ...viewOf(stage), files, bytes, artifacts: [], warnings: [] }
+  const { total, first } = modules ?? { total: 0, first: [] }
+  const { files, bytes } = publication ?? first.reduce<Amount>(addAmounts, NOTHING)
+  const warnings = first.length < total ? [`${first.length} of ${total} modules are listed.`] : []
+  return { ...viewOf(stage), files, bytes, artifacts: [...first], warnings }
 }
 
 /**

@@ -31,6 +31,7 @@ import {
 } from '../repositories/stage-store.ts'
 import { firstOf } from '../store/walk.ts'
 import { clientActor } from '../write/entry-points.ts'
+import { closedModules, describeModules } from './closed-modules.ts'
 import { findOutsideReleases } from './outside-releases.ts'
 import {
   describeClosedStage,
@@ -196,7 +197,10 @@ export class Stages {
     const found = await this.#find(id, call.principal)
     if (!found.ok) return found
     const { stage } = found.value
-    if (stage.state !== 'open') return ok({ ...summaryViewOf(stage), faults: [] })
+    if (stage.state !== 'open') {
+      const modules = isActiveStage(stage) ? ok(undefined) : await closedModules(this.#parts, stage)
+      return modules.ok ? ok({ ...summaryViewOf(stage, modules.value), faults: [] }) : modules
+    }
     // Skip the checks, because the caller may have no permission for the default destination.
     if (stage.isUnbound) {
       const plan = this.#planOf(stage, []).id
@@ -242,7 +246,9 @@ export class Stages {
       const stage = dropped.value
       if (stage.state === 'publishing') return 'conflict'
       if (stage.state === 'published') return err(cannotDrop(stage))
-      if (wasOpen) await call.audit(stageName(id))
+      if (wasOpen) {
+        await call.audit(stageName(id), { detail: await describeModules(this.#parts, stage) })
+      }
       // Delete the files before responding, because the next build may need the quota immediately.
       const emptied = await this.#expiry.empty(stage)
       onEnded()

@@ -69,6 +69,19 @@ test('an sbt plugin with the older file names needs its jar too', async () => {
   expect(await check([pom(), JAR], directory)).toEqual({ faults: [], warnings: [] })
 })
 
+test.each(['publish', 'drop', 'expire'])('a stage lists its modules after %s', async (end) => {
+  const { world, startNode } = await openNodes()
+  const node = startNode()
+  const id = await node.stage(chainOf('com.acme', '1', 2))
+  const { artifacts, files, bytes } = await node.show(id)
+  if (end === 'expire') world.nowMs += 15 * 24 * 3_600_000
+  else unwrap(await node[end](id))
+  await node.recover()
+  const closed = await node.show(id)
+  expect(closed).toMatchObject({ state: end === 'publish' ? 'published' : 'dropped', files, bytes })
+  expect(new Set(closed.artifacts)).toEqual(new Set(artifacts))
+})
+
 test('a recount at any step of publishing counts the release once', async () => {
   for (let writes = 0, outcome = 'died'; outcome === 'died'; writes++) {
     const { startNode } = await openNodes()

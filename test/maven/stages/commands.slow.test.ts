@@ -177,7 +177,27 @@ test('an empty stage is not published, and a dropped one is gone', async () => {
   expect((await stage('ci', 'publish', id)).stderr).toContain('ci has dropped it')
   expect((await stage('ci', 'list')).stdout).not.toContain(id)
   expect((await stage('ci', 'list', '--all')).stdout).toContain(id)
+  expect((await stage('ci', 'show', id)).stdout).toContain('com.acme.gone:a:1 (2 files')
+  const { entries } = await node.json('audit', '--action', 'drop-stage', '--subject', id)
+  expect(entries).toMatchObject([{ detail: '1 module: com.acme.gone:a:1' }])
   expect((await stage('ci', 'show', 'nonsense')).stderr).toContain('There is no stage nonsense')
+})
+
+test('a stage names the blocked libraries that its modules need', async () => {
+  const library = { 'com.acme.held:lib:1': { dependencies: ['org.held:deep:1'] } }
+  await deploy('admin', `${node.server.url}/repository/releases`, library)
+  const dependencies = ['com.acme.held:lib:1', 'org.held:direct:2']
+  const { id } = await staged({ 'com.acme.held:app:3': { dependencies } }, { by: 'mac' })
+  await node.json('block', 'org.held:deep:[1,2)', '--reason', 'leaks')
+  await node.json('block', 'org.held:direct:2', '--reason', 'loses data')
+  const { faults, warnings } = JSON.parse((await stage('mac', 'show', id, '--json')).stdout)
+  expect([faults, warnings.sort()]).toEqual([
+    [],
+    [
+      'com.acme.held:app:3 depends on org.held:deep:1, which is blocked: leaks.',
+      'com.acme.held:app:3 depends on org.held:direct:2, which is blocked: loses data.',
+    ],
+  ])
 })
 
 test('an upload that ends after the stage was published is refused', async () => {

@@ -133,7 +133,7 @@ export async function reportStage(
     ...verdict,
   ]
   const head = `Stage ${id} for ${repository} is ${state}${outcome ? `: ${outcome}` : ''}.`
-  const text = joinPlainLines([head, ...(state === 'open' ? details : [])])
+  const text = joinPlainLines([head, ...(state === 'open' ? details : artifactLines(shown))])
   return { data: { ...shown, url }, text, exitCode: faults.length > 0 ? 1 : 0 }
 }
 

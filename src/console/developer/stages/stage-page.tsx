@@ -39,15 +39,15 @@ export function StagePage({ params: { id } }: PageProps<'id'>) {
         {(loaded) => (
           <>
             <Overview stage={loaded} />
-            {loaded.state === 'open' && (
-              <>
-                <Card title="Checks" actions={<Button onClick={reload}>Check again</Button>}>
-                  <CheckFields checks={checks} remembered={loaded.failOn} onChange={setChecks} />
-                  {isChecked ? <Results stage={loaded} /> : placeholder}
-                </Card>
-                <Modules stage={loaded} />
-              </>
+            {loaded.state === 'open' ? (
+              <Card title="Checks" actions={<Button onClick={reload}>Check again</Button>}>
+                <CheckFields checks={checks} remembered={loaded.failOn} onChange={setChecks} />
+                {isChecked ? <Results stage={loaded} /> : placeholder}
+              </Card>
+            ) : (
+              <WarningList warnings={loaded.warnings} />
             )}
+            {(loaded.state === 'open' || loaded.artifacts.length > 0) && <Modules stage={loaded} />}
           </>
         )}
       </Loaded>
@@ -107,7 +107,6 @@ function Overview({ stage }: StageProps) {
   const isOpen = stage.state === 'open'
   const facts = {
     Repository: stage.repository,
-    Contents: isOpen ? undefined : stage.artifact,
     'Opened by': stage.openedBy,
     'Shared with': stage.with.length > 0 ? stage.with.join(', ') : undefined,
     Opened: <Time ms={stage.openedMs} />,

@@ -1,4 +1,7 @@
-/** The `--fail-on` check of a publication. A module passes, fails, or could not be checked. */
+/**
+ * The `--fail-on` check of a publication. A module passes, fails, or could not be checked. Blocked
+ * libraries are warnings, since a consumer can override their versions.
+ */
 import { isAtLeast, NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { AdvisoryCheck } from '../../../api-types/findings.ts'
 import type { StageChecks } from '../../../api-types/stages.ts'
@@ -13,17 +16,21 @@ import type { AdvisoryStore } from '../../advisories/osv/advisory-store.ts'
 import type { ResolverParts } from '../../dependencies/resolver.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import type { Blocks } from '../../policy/blocks/blocks.ts'
 import { contentOf } from '../../read/stored-versions.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { joinParts } from '../../store/whole-versions.ts'
+import { type BlockedLibraryParts, blockedLibraryWarnings } from './blocked-libraries.ts'
 import { type CopyRequest, moduleName, type SourceModule } from './module-plan.ts'
 import type { OnProgress } from './progress.ts'
 
-export type AdvisoryGateParts = ResolverParts & {
-  readonly advisories: AdvisoryStore
-  readonly contents: Pick<ContentsService, 'ofStage'>
-  readonly sleep: (ms: number) => Promise<void>
-}
+export type AdvisoryGateParts = ResolverParts &
+  BlockedLibraryParts & {
+    readonly blocks: Blocks
+    readonly advisories: AdvisoryStore
+    readonly contents: Pick<ContentsService, 'ofStage'>
+    readonly sleep: (ms: number) => Promise<void>
+  }
 
 type GateRequest = CopyRequest &
   StageChecks & {
@@ -48,40 +55,49 @@ export async function checkAdvisories(
   request: GateRequest,
 ): Promise<Result<Verdict, Refusal>> {
   if (request.failOn !== undefined) return checkModules(parts, request, { aborted: false })
-  if (parts.advisories.records.set === undefined) return ok({ faults: [], warnings: [] })
+  const hasAdvisories = parts.advisories.records.set !== undefined
+  if (!hasAdvisories && parts.blocks.all.length === 0) return ok({ faults: [], warnings: [] })
   const deadline = { aborted: false }
   const verdict = await Promise.race([
     checkModules(parts, request, deadline),
     parts.sleep(WARNING_WAIT_MS_MAX).then(() => undefined),
   ])
   deadline.aborted = true
-  const unfinishedWarning =
-    'The advisory check did not finish, and an advisory gate requires a complete check.'
+  const unfinishedWarning = hasAdvisories
+    ? 'The advisory check did not finish, and an advisory gate requires a complete check.'
+    : 'The check for blocked libraries did not finish.'
   const warnings = verdict?.ok ? verdict.value.warnings : [unfinishedWarning]
   return ok({ faults: [], warnings })
 }
 
 async function checkModules(
-  { advisories, contents, store }: AdvisoryGateParts,
+  parts: AdvisoryGateParts,
   request: GateRequest,
   deadline: { readonly aborted: boolean },
 ): Promise<Result<Verdict, Refusal>> {
+  const { advisories, contents, store } = parts
   const { from, modules, failOn, allowUnchecked, principal, onProgress } = request
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
-  if (matcher.value.status === undefined) return ok({ faults: [NO_ADVISORIES], warnings: [] })
+  const hasAdvisories = matcher.value.status !== undefined
+  if (!hasAdvisories && failOn !== undefined) return ok({ faults: [NO_ADVISORIES], warnings: [] })
   const analyse = await contents.ofStage(principal, from, failOn !== undefined)
   const versions = groupByVersion(store, from.name, modules)
   const reports: ModuleReport[] = []
-  for (const staged of versions) {
+  const blockWarnings: string[] = []
+  for (const [done, staged] of versions.entries()) {
     if (deadline.aborted) break
-    onProgress({ message: 'checking advisories', done: reports.length, total: versions.length })
+    onProgress({ message: 'checking advisories', done, total: versions.length })
     const found = await analyse(staged)
     if (!found.ok) return found
+    const blocked = await blockedLibraryWarnings(parts, principal, staged.name, found.value)
+    if (!blocked.ok) return blocked
+    blockWarnings.push(...blocked.value)
+    if (!hasAdvisories) continue
     reports.push(reportOn(staged.name, checkContents(matcher.value, found.value), request))
   }
   const faults = reports.flatMap(({ failure }) => failure ?? [])
-  const warnings = reports.flatMap(({ warning }) => warning ?? [])
+  const warnings = [...blockWarnings, ...reports.flatMap(({ warning }) => warning ?? [])]
   const gaps = reports.flatMap(({ gap }) => gap ?? [])
   const areGapsAllowed = failOn === undefined || allowUnchecked
   if (areGapsAllowed || gaps.length === 0) return ok({ faults, warnings: [...warnings, ...gaps] })

@@ -4,11 +4,14 @@
  */
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
+import type { Gav } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { mavenDirectoryOf, versionsContaining } from '../../model/version-membership.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
 import type { Tree } from '../../store/tree.ts'
+import type { Blocked, DownloadPolicy } from '../download-policy.ts'
 import { artifactAt, mayUseFile } from './group-id.ts'
 
 type Parts = { readonly repositories: Repositories; readonly tree: Tree }
@@ -23,6 +26,20 @@ export function maySeeBlockOn(
   return isVisible(parts, artifactDirectory, ({ name }) =>
     principal.may('read', { repository: name, ...artifact }),
   )
+}
+
+/** Returns the block on a library's version or on its jar, unless it is hidden. */
+export async function visibleBlockOn(
+  parts: Parts & { readonly policy: DownloadPolicy },
+  principal: Principal,
+  library: Gav & { readonly sha1?: string | undefined },
+): Promise<Result<Blocked, Refusal>> {
+  const { version, sha1 } = library
+  const directory = artifactDirectoryOf(library)
+  const block = parts.policy.blockOnVersion(directory, version, sha1 ? [{ sha1 }] : [])
+  if (block === undefined) return ok(undefined)
+  const isVisible = await maySeeBlockOn(parts, principal, directory)
+  return isVisible.ok ? ok(isVisible.value ? block : undefined) : isVisible
 }
 
 /** Replaces a read error with "not found" if it would reveal a hidden block. */
