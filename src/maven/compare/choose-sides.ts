@@ -12,7 +12,7 @@ import type { Pause } from './classes/steps.ts'
 import { findDependents, isCertain, usedVersion } from './dependents/find-dependents.ts'
 import { type LocalJar, localSide } from './local-side.ts'
 import { findNeededGrant } from './needed-grant.ts'
-import { openStoredSide, type Side } from './side.ts'
+import { openStoredSide, type Role, type Side } from './side.ts'
 import { fail, type VisibleFiles } from './visible-files.ts'
 
 export type Sides = {
@@ -52,7 +52,7 @@ export async function chooseStoredSides(
       `No version of ${artifact} before ${to.label} is stored. Specify both versions.`,
     )
   }
-  const from = await openStoredSide(files, await files.choose(artifact, version), pause)
+  const from = await openStoredSide(files, await files.choose(artifact, version), pause, 'old')
   return { artifact, from, to, siblings }
 }
 
@@ -83,13 +83,13 @@ export async function chooseLocalSides(
   const local = localSide(files, jar)
   const others = release.filter((it) => it !== jar)
   const siblings = new Map(others.map((it) => [it.request.artifact, localSide(files, it)]))
-  const open = async (version: string | undefined) =>
-    openStoredSide(files, await files.choose(artifact, version), pause)
-  if (jar.side === 'from') return { artifact, from: local, to: await open(to), siblings }
+  const open = async (version: string | undefined, role: Role) =>
+    openStoredSide(files, await files.choose(artifact, version), pause, role)
+  if (jar.side === 'from') return { artifact, from: local, to: await open(to, 'new'), siblings }
   const previous = (await releasesOf(files, artifact)).findLast(
     (version) => local.version !== undefined && compareVersions(version, local.version) <= 0,
   )
-  return { artifact, from: await open(from ?? previous), to: local, siblings }
+  return { artifact, from: await open(from ?? previous, 'old'), to: local, siblings }
 }
 
 /** Reports whether a jar's artifact has no release. Rejects if grants could hide one. */
@@ -128,7 +128,7 @@ async function openLowestUsed(
     .filter((it) => compareVersions(it, target) < 0)
     .slice(0, USED_VERSIONS_TRIED_MAX)
   for (const version of lowest.concat((await versionBefore(files, ids, target)) ?? [])) {
-    const side = await orRefusal(openStoredSide(files, { ...ids, version }, pause))
+    const side = await orRefusal(openStoredSide(files, { ...ids, version }, pause, 'old'))
     if (side.ok) return side.value
   }
   return undefined

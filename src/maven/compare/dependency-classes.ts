@@ -91,7 +91,7 @@ async function openClassPath(context: Context, resolutions: Resolutions, side: S
       const sibling = choices.get(formatGa(file))?.local
       const jar = await (sibling
         ? paths.local(file, sibling)
-        : paths.brought(file, resolutions.files))
+        : paths.brought(file, resolutions.files, side === to ? 'new' : 'old'))
       const [read] = (await indexes.readAll([jar])).jars
       if (read === undefined) unread.add(library)
       const outline = read && (await reader.outline(read, name))

@@ -5,8 +5,9 @@ import type { ZipEntry } from '../../base/zip-directory.ts'
 import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
 import { readDescriptor } from '../dependencies/stored-poms.ts'
 import { formatGa, formatGav, type Gav } from '../model/coordinates.ts'
-import { fileOfKind, summaryOf } from '../read/stored-versions.ts'
+import { fileOfKind, summaryOf, type VersionFile } from '../read/stored-versions.ts'
 import { areProxies, notFoundRefusal } from '../search/details/artifact-details.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import { type JarClasses, readClasses } from './classes/jar-classes.ts'
 import type { Pause } from './classes/steps.ts'
@@ -33,7 +34,26 @@ export type Side = {
   sources(): Promise<SourceFiles>
 }
 
-export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause): Promise<Side> {
+type FindFile = (extension: string) => Promise<FoundFile | VersionFile | undefined>
+
+/**
+ * Whether a version is used before or after an upgrade. An old version may be blocked, so that people
+ * can see how to leave it. That reveals its declarations and dependencies, but never its sources.
+ */
+export type Role = 'old' | 'new'
+
+export async function openStoredSide(
+  files: VisibleFiles,
+  gav: Gav,
+  pause: Pause,
+  role: Role = 'new',
+): Promise<Side> {
+  const find: FindFile = async (extension) => {
+    const stored = role === 'old' ? fileOfKind(await files.stored(gav), extension) : undefined
+    const isBlocked =
+      stored && files.parts.policy.blockOnFile(stored.layout, stored.stored.record.sums)
+    return isBlocked ? stored : files.find({ ...gav, extension })
+  }
   const { version } = gav
   const { repositories } = summaryOf(await files.stored(gav))
   const exists = repositories.length > 0 || (await files.find({ ...gav, extension: 'pom' }))
@@ -43,9 +63,9 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
     label: version,
     version,
     origin: isProxied ? 'proxied' : 'hosted',
-    classes: () => readStoredClasses(files, gav, pause),
+    classes: () => readStoredClasses(files, gav, find, pause),
     async pom() {
-      const file = await files.find({ ...gav, extension: 'pom' })
+      const file = await find('pom')
       const bytes = file && orThrow(await readDescriptor(files.parts.store, file))
       return bytes && effectivePoms(files, isProxied).of(gav, bytes)
     },
@@ -57,9 +77,14 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
   }
 }
 
-async function readStoredClasses(files: VisibleFiles, gav: Gav, pause: Pause): Promise<JarClasses> {
+async function readStoredClasses(
+  files: VisibleFiles,
+  gav: Gav,
+  find: FindFile,
+  pause: Pause,
+): Promise<JarClasses> {
   const extension = fileOfKind(await files.stored(gav), 'war') ? 'war' : 'jar'
-  const file = await files.find({ ...gav, extension })
+  const file = await find(extension)
   if (file === undefined) fail('not-found', `${formatGav(gav)} has no jar.`)
   const read = await readClasses(await files.open(file), pause)
   return read.ok ? read.value : fail('invalid', `${formatGav(gav)} ${read.error}.`)

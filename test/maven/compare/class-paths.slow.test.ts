@@ -114,6 +114,16 @@ describe('an upgrade', () => {
     expect((await upgrade('org.a:core:2', '--ignore', 'org.log.core.Core')).exitCode).toBe(0)
   })
 
+  test('is checked for the users of a blocked version', async () => {
+    await offerLog('org.m')
+    await release('com.acme.m:shop:1', [old.Core], ['org.m:api:1'])
+    await release('com.acme.m:caller:1', [old.Caller], ['org.m:api:1'])
+    await upgrade('org.m:api:2')
+    await node.json('block', 'org.m:api:1', '--reason', 'faulty')
+    const { answers, from } = await upgrade('org.m:api:2')
+    expect([from, answers]).toEqual(['1', { shop: 'links', caller: 'would-break' }])
+  })
+
   test('checks its advice, and follows it to further modules', async () => {
     await offerLog('org.b')
     await offer('org.b:core:3', [old.Core, now.Heir], ['org.b:api:2'])

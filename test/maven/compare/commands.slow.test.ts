@@ -271,19 +271,17 @@ describe('access', () => {
     expect(found.libraries).toEqual([])
   })
 
-  test('the classes and sources of a blocked version stay unread', async () => {
+  test('a blocked version is compared only as the old side, and without its sources', async () => {
     await deployCopy('com.acme:leak')
     const { archive } = await call('sources', { artifact: 'com.acme:leak', version: '1' })
     await node.json('block', 'com.acme:leak:1', '--reason', 'has a password')
     expect((await call('archive-entry', { ...archive, entry: SOURCE })).kind).toBe('blocked')
-    const { stdout, exitCode } = await node.run(
-      'diff',
-      'com.acme:leak:1',
-      '2',
-      '--patch',
-      '--fail-on',
-      'breaking',
-    )
+    const diff = (...versions) => node.run('diff', ...versions, '--patch', '--fail-on', 'breaking')
+    const upgrade = await node.json('diff', 'com.acme:leak:1', '2')
+    expect(upgrade.api).toBeDefined()
+    expect(upgrade.sources).toBeUndefined()
+    expect((await diff('com.acme:leak:1', '2')).stdout).not.toContain('@@')
+    const { stdout, exitCode } = await diff('com.acme:leak:2', '1')
     expect(stdout).toContain('Compatibility was not checked.')
     expect(stdout).not.toContain('Money')
     expect(exitCode).toBe(1)

@@ -29,7 +29,7 @@ import type { Classes } from '../classes/hierarchy.ts'
 import type { Pause } from '../classes/steps.ts'
 import { findNeededGrant } from '../needed-grant.ts'
 import type { LibraryFiles } from '../resolution/library-files.ts'
-import type { Side } from '../side.ts'
+import type { Role, Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { type Dependent, indexScopeOf } from './find-dependents.ts'
 import { NESTED_BYTES_MAX, openNested, openUncached } from './zip-sources.ts'
@@ -46,7 +46,7 @@ export type PathJar = {
   readonly classes?: Classes
   /** Whether the dependent's own jar has a copy of its classes. */
   readonly isShaded?: boolean
-  /** Rejects with `ReadFailure` if the jar is missing, hidden or blocked. */
+  /** Rejects with `ReadFailure` if the jar is missing or hidden, or is new and blocked. */
   open(): Promise<ZipSource>
 }
 
@@ -149,7 +149,7 @@ export class ClassPaths {
   }
 
   /** Returns a jar that an upgrade brings or replaces, which a proxy may have to fetch. */
-  async brought(wanted: JarName, files: LibraryFiles): Promise<PathJar> {
+  async brought(wanted: JarName, files: LibraryFiles, role: Role = 'new'): Promise<PathJar> {
     const { groupId, artifactId, version, classifier } = wanted
     const jar = {
       groupId,
@@ -168,7 +168,7 @@ export class ClassPaths {
       return { ...this.#jarOf(jar, undefined), open: async () => orThrow<never>(found) }
     }
     this.#brought.set(name, found.value)
-    return this.#jarOf(jar, found.value)
+    return this.#jarOf(jar, found.value, role)
   }
 
   async local({ groupId, artifactId, version }: Gav, side: Side): Promise<PathJar> {
@@ -248,12 +248,16 @@ export class ClassPaths {
     return { ...jar, key: digest, open: async () => zip }
   }
 
-  #jarOf(gav: JarName, file: VersionFile | undefined): PathJar {
+  #jarOf(gav: JarName, file: VersionFile | undefined, role: Role = 'old'): PathJar {
     const { store, policy } = this.#files.parts
     const name = formatGav(gav)
     const { classifier } = file?.layout.coordinates ?? gav
     const isHosted = file !== undefined && this.#isHosted(file)
-    if (file === undefined || blockOnFile(policy, file)) {
+    const isWithheld = (file: VersionFile) =>
+      role === 'new'
+        ? blockOnFile(policy, file)
+        : policy.restrictionOnCopy(file.layout, file.stored.record)
+    if (file === undefined || isWithheld(file)) {
       const mayBeHidden = !this.#files.scope.principal.may('read')
       const absence = mayBeHidden ? 'is not stored, or you may not read it' : 'is not stored'
       const problem = file

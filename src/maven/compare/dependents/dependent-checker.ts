@@ -189,7 +189,7 @@ export class DependentChecker {
     const gav = { ...target, version: from.version ?? '' }
     const jar = await (from.origin === 'local'
       ? this.#paths.local(gav, from)
-      : this.#paths.brought(gav, files))
+      : this.#paths.brought(gav, files, 'old'))
     const [read] = (await this.#indexes.readAll([jar])).jars
     const { classes } =
       read?.index ??

@@ -87,6 +87,11 @@ export class PathPlanner {
     return local ? paths.local(wanted, local) : paths.brought(wanted, resolutions.files)
   }
 
+  /** Returns a jar that an upgrade replaces. It may be blocked. */
+  oldJarOf(wanted: Gav & Pick<PathJar, 'classifier'>): Promise<PathJar> {
+    return this.#context.paths.brought(wanted, this.#context.resolutions.files, 'old')
+  }
+
   /** Removes a library's jars from the slots, and returns them in the chosen version. */
   async #take(choice: Choice, slots: Map<PathJar, PathJar>): Promise<PathJar[]> {
     const { local, version } = choice
@@ -170,7 +175,7 @@ export class PathPlanner {
       } else if (previous === undefined || previous.isProvided || role === 'added') {
         const jar = await this.jarOf(file, choices)
         slots.set(jar, jar)
-        if (previous && role !== 'added') provided.push(await this.jarOf(previous))
+        if (previous && role !== 'added') provided.push(await this.oldJarOf(previous))
       }
     }
     for (const [slot, file] of unknown === undefined ? old.jars : []) {

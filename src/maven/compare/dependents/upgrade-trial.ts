@@ -92,7 +92,7 @@ async function readPaths({ planner, indexes, named, before: start }: Trial, to: 
   const lost: PathJar[] = []
   for (const jar of stored.unread.keys()) {
     if (isIn(planned, jar)) continue
-    lost.push(jar.gav ? await planner.jarOf({ ...jar.gav, classifier: jar.classifier }) : jar)
+    lost.push(jar.gav ? await planner.oldJarOf({ ...jar.gav, classifier: jar.classifier }) : jar)
   }
   const fetched = await indexes.readAll(lost)
   const before = [...stored.jars, ...fetched.jars]
