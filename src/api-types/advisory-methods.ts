@@ -86,7 +86,15 @@ export const AdvisoryDetails = z.extend(AdvisorySummary, {
   scores: Texts,
   /** Reference URLs, limited to http and https. */
   references: Texts,
-  packages: z.array(z.object({ name: z.string(), affected: Texts, fixedIn: Texts })),
+  packages: z.array(
+    z.object({
+      name: z.string(),
+      affected: Texts,
+      /** The affected versions as a Maven range, as a block takes it. */
+      range: z.optional(z.string()),
+      fixedIn: Texts,
+    }),
+  ),
   attribution: z.string(),
 })
 export type AdvisoryDetails = Infer<typeof AdvisoryDetails>

@@ -31,6 +31,8 @@ export const Upgrade = z.object({
   to: z.optional(z.string()),
   /** Number of advisories that remain after the upgrade. */
   unfixed: z.int(),
+  /** The block on the component. */
+  blocked: z.optional(z.object({ target: z.string(), reason: z.string() })),
   /**
    * The vulnerable libraries with the component's groupId and version, as `g:a`, and the lowest
    * version that exists for all of them and has no fixable advisory.

@@ -39,7 +39,9 @@ export function familiesIn(upgrades: readonly Upgrade[]): NonNullable<Upgrade['f
 export function upgradeSteps(upgrades: readonly Upgrade[]): UpgradeStep[] {
   const byTarget = Map.groupBy(upgrades, ({ to }) => to)
   return Array.from(byTarget, ([to, group]) => {
-    const from = abbreviateList(group.map(({ component }) => versionOf(component)))
+    const from = abbreviateList(
+      group.map(({ component, blocked }) => versionOf(component) + (blocked ? ' (blocked)' : '')),
+    )
     if (to === undefined) return { from, to, caveat: 'no fix is known' }
     // The count depends only on the target version, so it is the same for the whole group.
     const unfixed = group[0]?.unfixed ?? 0

@@ -56,8 +56,8 @@ test('leads from the findings to an advisory, and to what has it', async () => {
 })
 
 test.each([
-  ['/findings', `${LOG4J}:`],
-  ['/advisories/CVE-2021-44228', `${LOG4J}:`],
+  ['/findings', `${LOG4J}:[2.11.0],[2.14.1]`],
+  ['/advisories/CVE-2021-44228', `${LOG4J}:[2.13.0,2.15.0),[2.0-beta9,2.3.1),[2.4,2.12.2)`],
   ['/artifacts/com.acme/billing?tab=findings', `${LOG4J}:2.11.0`],
 ])('%s leads to the form that blocks the library', async (path, target) => {
   const page = await open(path)
@@ -68,6 +68,18 @@ test.each([
     .first()
     .click()
   expect(await page.getByLabel('What to block').inputValue()).toBe(target)
+})
+
+test('a finding shows its block, and a second block warns before it replaces the reason', async () => {
+  await node.json('block', `${LOG4J}:2.11.0`, '--reason', 'Log4Shell')
+  onTestFinished(() => node.json('unblock', `${LOG4J}:2.11.0`))
+  const page = await open('/artifacts/com.acme/billing?tab=findings')
+  await see(page, '2.11.0 (blocked)')
+  expect(await page.getByRole('row').getByRole('link', { name: 'Block' }).count()).toBe(0)
+  await page.goto(`${server.url}/console/blocks?add=${LOG4J}:2.11.0`)
+  await page.getByLabel('Reason').fill('Again')
+  await press(page.getByRole('dialog'), 'Block')
+  await see(page, 'This replaces the reason “Log4Shell”')
 })
 
 test('a block that names no version is refused with an example', async () => {

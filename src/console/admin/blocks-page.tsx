@@ -35,6 +35,14 @@ export function BlocksPage() {
   }
   const add = ({ text, isChecked }: FormValues) =>
     block(text('target'), text('reason'), isChecked('modules') || undefined)
+  const review = async ({ text }: FormValues) => {
+    const { blocks } = await callRepository<typeof listBlocks>('blocks', {})
+    const existing = blocks.find(({ target }) => target === text('target'))
+    return [
+      existing &&
+        `${existing.by} has already blocked it. This replaces the reason “${existing.reason}”.`,
+    ]
+  }
   const unblock = async (target: string, modules?: true) => {
     const removed = await callRepository<typeof removeBlock>('unblock', { target, modules })
     const include = (root: string) => unblock(root, true)
@@ -66,6 +74,7 @@ export function BlocksPage() {
       submit="Block"
       startsOpen={proposed !== ''}
       isDangerous
+      review={review}
       onSubmit={add}
     >
       <Field

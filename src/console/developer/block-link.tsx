@@ -4,10 +4,7 @@ import { href } from '../location.ts'
 
 type Props = { readonly target: string; readonly look?: 'small' | 'button' }
 
-/**
- * Links an administrator to the form that blocks `target`. End a library with a colon, so that the
- * user has to enter its versions.
- */
+/** Links an administrator to the form that blocks `target`. */
 export function BlockLink({ target, look = 'small' }: Props) {
   if (!useSession().may('administer')) return null
   return (

@@ -104,9 +104,9 @@ function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
 const PACKAGE_COLUMNS: readonly Column<AdvisoryDetails['packages'][number]>[] = [
   {
     title: 'Library',
-    cell: ({ name }) => (
+    cell: ({ name, range }) => (
       <span class="anywhere">
-        {name} <BlockLink target={`${name}:`} />
+        {name} {range && <BlockLink target={`${name}:${range}`} />}
       </span>
     ),
   },

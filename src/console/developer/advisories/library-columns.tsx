@@ -13,6 +13,7 @@ import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
 import { BlockLink } from '../block-link.tsx'
+import { BlockedBadge } from '../marks.tsx'
 import { AdvisoryLink, SeverityBadge, UpgradeLink } from './columns.tsx'
 
 export type VulnerableLibrary = Pick<
@@ -35,7 +36,10 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
   {
     title: 'Library',
     sortBy: ({ library }) => library,
-    cell: ({ library, isProbable, upgrades: [first, second] }) => {
+    cell: ({ library, isProbable, upgrades }) => {
+      const unblocked = upgrades.filter(({ blocked }) => !blocked)
+      const versions = unblocked.map(({ component }) => component.split(':')[2])
+      const range = versions.length > 1 ? `[${versions.join('],[')}]` : versions[0]
       const [groupId = '', artifactId] = library.split(':')
       return (
         <div class="library-name">
@@ -44,7 +48,11 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
           <div class="faint small">
             <DottedName name={groupId} />
           </div>
-          <BlockLink target={first && !second ? first.component : `${library}:`} />
+          {range ? (
+            <BlockLink target={`${library}:${range}`} />
+          ) : (
+            <BlockedBadge blocked={upgrades[0]?.blocked} />
+          )}
         </div>
       )
     },

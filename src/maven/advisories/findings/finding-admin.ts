@@ -19,6 +19,7 @@ import {
 } from '../../../slice/index.ts'
 import { formatGav, parseGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
+import { visibleBlockOn } from '../../policy/access/hidden-blocks.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { isIndexable } from '../contents/names.ts'
@@ -82,15 +83,31 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
     return found ?? err(BUSY)
   }
 
-  /** Uses all repositories, since the libraries are not in the one that a request names. */
-  function familiesOf(matcher: Matcher, { principal }: Scope, upgrades: readonly api.Upgrade[]) {
+  /** Returns a function that adds its family and its block to one of the upgrades. */
+  async function completing(
+    matcher: Matcher,
+    { principal }: Scope,
+    upgrades: readonly api.Upgrade[],
+  ) {
+    // Use all repositories, since the libraries are not in the one that a request names.
     const scope = orThrow(scopeOf(options().repositories, principal, undefined))
-    return findFamilies(options(), scope, matcher, upgrades)
+    const withFamily = await findFamilies(options(), scope, matcher, upgrades)
+    const blocks = new Map<string, api.Upgrade['blocked']>()
+    for (const { component } of upgrades) {
+      blocks.set(
+        component,
+        orThrow(await visibleBlockOn(options(), principal, parseGav(component))),
+      )
+    }
+    return (upgrade: api.Upgrade) => ({
+      ...withFamily(upgrade),
+      blocked: blocks.get(upgrade.component),
+    })
   }
 
   async function check(matcher: Matcher, scope: Scope, contents: Contents) {
     const { upgrades = [], ...checked } = checkContents(matcher, contents)
-    return { ...checked, upgrades: upgrades.map(await familiesOf(matcher, scope, upgrades)) }
+    return { ...checked, upgrades: upgrades.map(await completing(matcher, scope, upgrades)) }
   }
 
   async function checkResult(matcher: Matcher, scope: Scope, contents: Result<Contents, Refusal>) {
@@ -110,7 +127,7 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
         const found = await list(matcher, query)
         if (!found.ok) return found
         const { findings, libraries } = found.value
-        const withFamily = await familiesOf(
+        const complete = await completing(
           matcher,
           scope,
           libraries.flatMap((it) => it.upgrades),
@@ -121,7 +138,7 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
           total: findings.length,
           libraries: libraries
             .slice(0, limit)
-            .map((it) => ({ ...it, upgrades: it.upgrades.map(withFamily) })),
+            .map((it) => ({ ...it, upgrades: it.upgrades.map(complete) })),
           totalLibraries: libraries.length,
         })
       })

@@ -6,7 +6,7 @@ import type { AdvisoryDetails } from '../../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { sortVersions } from '../../model/version.ts'
-import { describeInterval, summaryOf } from './advisory.ts'
+import { describeInterval, rangeOfInterval, summaryOf } from './advisory.ts'
 import type { IndexedAdvisory } from './advisory-set.ts'
 import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
@@ -33,6 +33,7 @@ export async function readAdvisoryDetails(
     packages: advisory.packages.map(({ name, intervals, versions }) => ({
       name,
       affected: [...intervals.map(describeInterval), ...sortVersions(versions)],
+      range: [...intervals.map(rangeOfInterval), ...versions.map((it) => `[${it}]`)].join(),
       fixedIn: sortVersions(intervals.flatMap(({ fixed }) => fixed ?? [])),
     })),
     attribution: attributionOf(advisory.id),

@@ -90,3 +90,10 @@ export function describeInterval({ introduced, fixed, lastAffected, limit }: Int
   ]
   return bounds.filter(Boolean).join(' ') || 'all versions'
 }
+
+/** Formats an interval as a Maven range, such as `[2.13.0,2.15.0)`. */
+export function rangeOfInterval({ introduced, fixed, lastAffected, limit }: Interval): string {
+  const [upper = ''] = [fixed, lastAffected, limit].flatMap((it) => it ?? []).sort(compareVersions)
+  const isIncluded = upper === lastAffected && upper !== limit
+  return `${introduced ? `[${introduced}` : '('},${upper}${isIncluded ? ']' : ')'}`
+}
