@@ -78,7 +78,7 @@ describe('uploads', () => {
       'org.lib:text, which does not match its file name',
     ],
     [
-      'tool-all.jar',
+      'text.jar',
       jarWith(['org.lib:text:1.9']),
       {},
       'builds currently get org.lib:text:1.9 from the proxy central',
@@ -145,6 +145,20 @@ test('an upload with warnings succeeds after a confirmation', async () => {
   await checkPage(page, 'upload-warning')
   await press(page, 'Upload')
   await see(page, 'Stored 1 file in releases')
+})
+
+test('an upload doubts a shaded jar, rejects a property, and can replace its POM', async () => {
+  const page = await open('/upload')
+  await chooseFiles(page, { 'vendor.jar': await jarWith(['org.x:inner:1'], LOST_PARENT) })
+  await see(page, 'org.x:inner, which does not match its file name')
+  await fill(page, { Group: 'org.x', Artifact: 'inner', Version: `\${v}` })
+  await press(page, 'Upload')
+  await see(page, 'Replace the property with its value')
+  await fill(page, { Version: '1' })
+  await press(page, 'Use a plain POM instead')
+  await press(page, 'Upload')
+  await see(page, 'Stored 1 file in releases')
+  expect(await admin.ok('resolve org.x:inner:1@pom -o -')).not.toContain('<parent>')
 })
 
 describe("an administrator's own access", () => {

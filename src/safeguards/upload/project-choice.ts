@@ -17,6 +17,8 @@ type ProjectFlags = {
   readonly group?: string | undefined
   readonly artifact?: string | undefined
   readonly pom?: string | undefined
+  /** Whether even a name without a version, such as `app.jar`, must match the only project. */
+  readonly needsMatchingName?: boolean
 }
 
 /** The reason why an upload is rejected, and how to fix the command. */
@@ -48,8 +50,8 @@ export function chooseProject(
     const [only] = candidates as [EmbeddedProject]
     const isExplicit = flags.artifact !== undefined || flags.pom !== undefined
     const matchesFileName = stem === only.artifactId || stem.startsWith(`${only.artifactId}-`)
-    const hasVersionInName = /-[0-9]/.test(stem)
-    if (isExplicit || matchesFileName || !hasVersionInName) return ok(only)
+    const needsMatchingName = flags.needsMatchingName || /-[0-9]/.test(stem)
+    if (isExplicit || matchesFileName || !needsMatchingName) return ok(only)
     return err(
       rejection(
         `the jar contains the Maven project ${formatGa(only)}, which does not match its file name`,

@@ -27,7 +27,7 @@ export type Guess = {
   readonly doubt?: string
 }
 
-/** Proposes the coordinates that `aether deploy` would use, or else the ones in the file name. */
+/** Proposes the coordinates of the files' own project, or else the ones in the file name. */
 export async function guessProject(files: readonly File[]): Promise<Guess> {
   const described = await Promise.all(files.map(describeFile))
   const source =
@@ -35,7 +35,9 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
   const { artifactId, version } = parseFileName(source?.name ?? files[0]?.name ?? '')
   const fromFileName = { groupId: '', artifactId, version }
   if (source === undefined) return { project: fromFileName }
-  const flags = { pom: source.isPom ? source.name : undefined }
+  // The only descriptor of a shaded jar may be that of a library. A war nests its libraries.
+  const needsMatchingName = source.name.endsWith('.jar')
+  const flags = { pom: source.isPom ? source.name : undefined, needsMatchingName }
   const chosen = chooseProject(splitFileName(source.name).stem, source.projects, flags)
   if (!chosen.ok) return { project: fromFileName, source, doubt: chosen.error.message }
   const found = chosen.value ?? fromFileName

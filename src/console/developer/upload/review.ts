@@ -1,5 +1,6 @@
 import type { explainArtifact } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
+import { isUnknown } from '../../../maven/dependencies/index.ts'
 import { artifactPath, formatGav, type Gav } from '../../../maven/model/index.ts'
 import { type NewPom, pomWarning, type ReadFile } from '../../../safeguards/upload/pom-check.ts'
 import {
@@ -28,6 +29,9 @@ type PlannedUpload = {
 /** Runs the checks of `aether deploy`. Returns their warnings, and throws if a check fails. */
 export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
   const { gav, repository, assets, addsPom } = upload
+  if (isUnknown(formatGav(gav))) {
+    throw new Error(`Builds cannot resolve ${formatGav(gav)}. Replace the property with its value.`)
+  }
   const pom = await checkedPom(upload)
   const pomProblem = pom && (await pomWarning(pom, readFile))
   const hasPom = addsPom || assets.some(isPom) || (await mayBeStored(repository, gav, 'pom'))
@@ -39,7 +43,7 @@ export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
     misspeltSnapshotWarning(gav.version),
     origin.ok ? shadowingWarning(origin.value) : undefined,
     pomProblem &&
-      `${pomProblem.message} Upload the POMs that it references first, or add a self-contained POM.`,
+      `${pomProblem.message} Upload the POMs that it references first, or use a POM without them.`,
     hasPom ? undefined : missingPomWarning(gav),
   ]
 }

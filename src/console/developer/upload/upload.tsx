@@ -158,13 +158,14 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
   const defaultRepository = isSnapshot(project.version) ? 'snapshots' : 'releases'
 
   const pom = matchingProject(source, project)?.pom
-  const embeddedPom = pom && new Blob([Uint8Array.from(pom)])
+  const [isPlain, setPlain] = useState(false)
+  const embeddedPom = pom && !isPlain ? new Blob([Uint8Array.from(pom)]) : undefined
   const review = ({ text, isChecked }: FormValues) =>
     reviewUpload({
       gav: project,
       repository: text('repository'),
       assets: rows,
-      source,
+      source: isPlain && !source?.isPom ? undefined : source,
       addsPom: isChecked('pom'),
     })
   const send = async (values: FormValues) => {
@@ -220,6 +221,13 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
           // has a POM already.
           defaultChecked={rows.some(({ classifier }) => classifier === '')}
         />
+      )}
+      {pom && !rows.some(isPom) && (
+        <div>
+          <Button kind="quiet" onClick={() => setPlain(!isPlain)}>
+            Use {isPlain ? "the jar's POM" : 'a plain POM'} instead
+          </Button>
+        </div>
       )}
       <ProblemNotice problem={repositories.problem} onRetry={repositories.reload} />
       {fractionSent !== undefined && <progress aria-label="Sent" value={fractionSent} />}
