@@ -82,6 +82,22 @@ test.each([
   expect(readBuildLog(text).requests).toEqual([])
 })
 
+test.each([
+  "Could not find goal 'x' in plugin org.acme:my-plugin:1 among available goals",
+  'Could not find the selected project in the reactor: com.acme:app',
+  'Could not find artifact com.sun:tools:jar:1.8 at specified path /lib/tools.jar',
+  'ApiTest.get Server returned HTTP response code: 500 for URL: http://localhost:1/api',
+])('"%s" is no failure of a repository', (error) => {
+  const log = readBuildLog(`[ERROR] ${error}`)
+  expect(log.requests).toEqual([])
+  expect(explainWithoutArtifact(log)).toContain(`not known here. The build says: “${error}”`)
+})
+
+test('an artifactId may begin with a digit', () => {
+  const { requests } = readBuildLog('[ERROR] Could not find artifact com.acme:3d:jar:1')
+  expect(requests).toMatchObject([{ artifactId: '3d', version: '1' }])
+})
+
 const SDK = { artifactId: 'sdk', version: '1.0', repository: 'public', isDeploy: false }
 
 const failed = (artifactId, version, status) => ({ artifactId, version, status, isDeploy: false })
@@ -121,7 +137,7 @@ const REQUESTS = {
 const EXPLANATIONS = {
   'broken-pom': /cannot read it: “XML document structures/,
   expired: /Token expired.* Create a new token/,
-  'no-connection': /^The transfer from repo.test failed without an HTTP status/,
+  'no-connection': /^The request to repo.test failed without an HTTP status/,
   'no-token': /^The build sent no token, or a token that is not valid/,
   offline: /ran offline/,
   'prefix-401': /^The build's token was revoked/,

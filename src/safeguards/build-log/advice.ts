@@ -48,7 +48,7 @@ export function explainFromLog(failure: BuildFailure): string | undefined {
     const advice = /checksum/i.test(reason)
       ? ''
       : ' Check the URL, the network and the certificate.'
-    return `The transfer from ${host} failed without an HTTP status${reason}${advice}`
+    return `The request to ${host} failed without an HTTP status${reason}${advice}`
   }
   // Maven may name only one of the repositories that lack a file.
   const isRefused = status !== undefined && (status !== 404 || failure.isDeploy)

@@ -15,7 +15,7 @@ import { type Mention, readCoordinates, readMentions, readOutcome, URLS } from '
 export type BuildLog = {
   /** The failed requests for artifacts, in the log's order. */
   readonly requests: readonly FailedRequest[]
-  /** The first failed request that names no artifact. */
+  /** The first deploy, or request to a repository, that failed without naming an artifact. */
   readonly other?: BuildFailure | undefined
   /** The build's own words for its first error. */
   readonly error?: string | undefined
@@ -47,7 +47,9 @@ export function readBuildLog(pasted: string): BuildLog {
   const others = isUnknownPrefix(error) ? warnings : byArtifact.get(undefined)
   return {
     requests: requests.slice(0, REQUESTS_MAX),
-    other: others?.map(({ failure }) => failure).find(isDecisive),
+    other: others
+      ?.map(({ failure }) => failure)
+      .find((it) => isDecisive(it) && (it.repository || it.isDeploy)),
     error,
     pomWarning: /The POM for \S+ is (?:missing|invalid)/.exec(log)?.[0],
     hasSucceeded: errors?.length === 0,

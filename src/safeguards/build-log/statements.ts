@@ -14,7 +14,7 @@ export type Mention = { readonly failure: BuildFailure; readonly subject: Subjec
 
 /** The beginnings of statements that mean 404. */
 const NOT_FOUND = [
-  'Could not find',
+  'Could not find (?:artifact (?!\\S+ at )|metadata |any [mv]|\\S+(?::\\w| \\(\\S+:))',
   'could not resolve plugin',
   'Failure to find',
   'No versions available',
@@ -56,7 +56,8 @@ const FAULTS = [
 ] as const
 
 /** Matches coordinates, including Ivy's `group#artifact;version`. */
-const COORDINATES = /(?<![^\s'(])[\w.-]+[:#][a-z_][\w.-]*(?:[:;][^\s']*|\/maven-metadata\.xml)?/i
+const COORDINATES =
+  /(?<![^\s'(])[\w.-]+[:#](?:[a-z_]|\d(?=[\w.-]*:\w))[\w.-]*(?:[:;][^\s']*|\/maven-metadata\.xml)?/i
 export const URLS = /https?:\/\/[^\s'"()<>]*[^\s'"()<>.,:\]]/g
 const STATUS = /(?:status(?: code)?|return code is|response code)(?::? |=)([45]\d\d)\b/i
 
