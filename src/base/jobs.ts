@@ -218,7 +218,7 @@ class Job {
  * Returns the delay until the next multiple of the interval, so that the jobs of a process share
  * their wake-ups.
  */
-function untilNextRunMs(intervalMs: number | undefined, nowMs: number): number {
+export function untilNextRunMs(intervalMs: number | undefined, nowMs: number): number {
   if (intervalMs === undefined) return Infinity
   const nextMultiple = Math.floor(nowMs / intervalMs + (1 + EARLY_TIMER_TOLERANCE))
   return nextMultiple * intervalMs - nowMs

@@ -324,7 +324,7 @@ function watchReplicas(
   const stale = new StaleReplicas(self, member, map, lease)
   lease.onWithdrawn((partitions) => stale.withdraw(partitions))
   map.useStaleness(stale)
-  member.roles.onTick = (hasQuorum) => stale.tick(hasQuorum)
+  member.roles.follower = stale
   map.replicas.onStored(() => member.guard.noteWrite())
 }
 

@@ -36,7 +36,13 @@ type ControlSalvageOptions = {
   readonly peering: Peering | undefined
 }
 
-const NO_PEERS = { send: () => {}, applied: () => {}, violated: () => {}, ticked: () => {} }
+const NO_PEERS = {
+  send: () => {},
+  applied: () => {},
+  violated: () => {},
+  ticked: () => {},
+  restMs: () => undefined,
+}
 
 /**
  * Salvages the control state. Rejects with an AetherError if the cluster has or may have other

@@ -132,6 +132,11 @@ export class StaleReplicas {
     if (this.#scheduled.size > 0 && !this.#isConfirming) void this.#confirmAll()
   }
 
+  /** Whether a replica still has to be confirmed. */
+  get hasWork(): boolean {
+    return this.#unread.size + this.#scheduled.size > 0
+  }
+
   /** Whether the next tick is overdue. After a pause, requests may be handled before that tick. */
   get #wasPaused(): boolean {
     return performance.now() - this.#lastTickMs > GAP_MS

@@ -1,4 +1,6 @@
 import { randomBytes } from 'node:crypto'
+import { onBeat } from '../base/beat.driver.ts'
+import type { Timer } from '../base/clock.ts'
 import { isFull } from '../storage/index.ts'
 import { LEVEL } from './feature.ts'
 import type { ReplicationHealth } from './replication-health.ts'
@@ -12,7 +14,7 @@ export class VitalSigns {
   readonly #startedMs = Math.round(Date.now() - process.uptime() * 1_000)
   #space = { freeBytes: 0, totalBytes: 0 }
   #isFull = false
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
 
   constructor(options: VitalSignsOptions) {
     this.#options = options
@@ -22,11 +24,10 @@ export class VitalSigns {
   async start(): Promise<void> {
     await this.#measureDiskSpace()
     this.publish()
-    this.#timer = setInterval(() => {
+    this.#timer = onBeat(INTERVAL_MS, () => {
       void this.#measureDiskSpace()
       this.publish()
-    }, INTERVAL_MS)
-    this.#timer.unref()
+    })
   }
 
   /** Publishes the current vitals immediately. */
@@ -68,7 +69,7 @@ export class VitalSigns {
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    this.#timer?.cancel()
   }
 
   /**

@@ -1,4 +1,5 @@
 import { type DestinationStream, destination, type Logger, pino } from 'pino'
+import { onBeat } from '../base/beat.driver.ts'
 import type { RequestLog } from './http/request-log.ts'
 
 /**
@@ -78,11 +79,10 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     batch += format === undefined ? line : format(line)
     if (format !== undefined || batch.length >= BATCH_LENGTH) writeBatch()
   }
-  const flushTimer = setInterval(() => {
+  const flushTimer = onBeat(FLUSH_INTERVAL_MS, () => {
     writeBatch()
     stream.flush()
-  }, FLUSH_INTERVAL_MS)
-  flushTimer.unref()
+  })
   const recentLines: string[] = []
   const write = (line: string) => {
     append(line)
@@ -96,7 +96,7 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     logger,
     requests: newRequestLog(logger, append),
     async close() {
-      clearInterval(flushTimer)
+      flushTimer.cancel()
       isClosing = true
       lastProgressMs = performance.now()
       // Repeat until a flush makes no progress, since lines may arrive while a write is pending.

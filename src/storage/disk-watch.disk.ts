@@ -1,5 +1,7 @@
 import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
+import { BEAT_MS, onBeat } from '../base/beat.driver.ts'
+import type { Timer } from '../base/clock.ts'
 import { DiskProgress, STALLED_MS } from './disk-progress.ts'
 import type { TimeSync } from './file-system.ts'
 
@@ -10,7 +12,7 @@ import type { TimeSync } from './file-system.ts'
 export class DiskWatch {
   readonly #options: DiskWatchOptions
   readonly #progress = new DiskProgress()
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
   #probing: Promise<void> | undefined
   /** Time since the last sync began. */
   #idleMs = 0
@@ -49,18 +51,18 @@ export class DiskWatch {
   }
 
   start(): void {
-    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
+    this.#timer = onBeat(BEAT_MS, () => this.#tick())
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer)
+    this.#timer?.cancel()
     await this.#probing
   }
 
   #tick(): void {
     // A late tick counts as a normal tick, because the process itself was paused meanwhile.
-    this.#progress.tick(TICK_MS)
-    this.#idleMs += TICK_MS
+    this.#progress.tick(BEAT_MS)
+    this.#idleMs += BEAT_MS
     const { directory, isProbed, report } = this.#options
     if (isProbed && this.#idleMs >= PROBE_AFTER_MS) this.#probing ??= this.#probe()
     const isStalled = this.waitMs >= STALLED_MS
@@ -91,8 +93,6 @@ export type DiskWatchOptions = {
 }
 
 const STALLED_MESSAGE = `the disk has stalled: an fsync call or a read is taking more than ${STALLED_MS / 1_000} s`
-
-const TICK_MS = 250
 
 /**
  * Idle time before a probe. The manual promises that a node with a hung disk leaves service within

@@ -1,3 +1,4 @@
+import { BEAT_MS } from '../../base/beat.driver.ts'
 import type { Digest, PartitionId } from '../../base/ids.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore } from '../../base/port.ts'
@@ -60,14 +61,13 @@ type ChangedEntry = {
   readonly value: Uint8Array | undefined
 }
 
-/**
- * Job interval. It is short because each step of a move waits for a tick, and an idle tick costs
- * only microseconds.
- */
-const TICK_MS = 250
+const TICK_MS = 1_000
 
-/** Job interval on a single node, where no partitions move. */
-const SINGLE_NODE_TICK_MS = 1_000
+/**
+ * Time after a change of the partition table in which the jobs run at every beat, because each step
+ * of a move waits for a run.
+ */
+const MOVING_MS = 10_000
 
 /**
  * Retry delay of the jobs. Their typical errors, such as a damaged record, rarely clear up sooner.
@@ -110,6 +110,7 @@ export class ChunkMaintenance {
    */
   #keptPartitions = new Set<PartitionId>()
   #connectedPeerCount = 0
+  #movingUntilMs = 0
   /**
    * True if lost partitions may have held references, which must be restored from the manifests.
    */
@@ -254,6 +255,9 @@ export class ChunkMaintenance {
     this.replicaCounter.tableChanged()
     this.offload?.tableChanged()
     this.missingStore?.tableChanged()
+    if (this.#options.replication === undefined) return
+    this.#movingUntilMs = performance.now() + MOVING_MS
+    for (const job of this.#jobs) job.wake(BEAT_MS)
   }
 
   /** Stops the jobs and waits for work in progress, which may include calls to other nodes. */
@@ -288,10 +292,16 @@ export class ChunkMaintenance {
   }
 
   #createJobs(): readonly Job[] {
-    const { jobs, timing, replication } = this.#options
-    const intervalMs = timing?.tickMs ?? (replication === undefined ? SINGLE_NODE_TICK_MS : TICK_MS)
-    const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
-      jobs.add({ name, intervalMs, backOff: BACK_OFF, run, failure })
+    const { jobs, timing } = this.#options
+    const intervalMs = timing?.tickMs ?? TICK_MS
+    const job = (name: string, failure: string, work: (signal: AbortSignal) => Promise<void>) => {
+      const run = (signal: AbortSignal) => {
+        if (performance.now() < this.#movingUntilMs) added.wake(BEAT_MS)
+        return work(signal)
+      }
+      const added: Job = jobs.add({ name, intervalMs, backOff: BACK_OFF, run, failure })
+      return added
+    }
     return [
       job('chunk-references', 'could not record chunk references', async (signal) => {
         await this.backfill.advance(signal)

@@ -3,6 +3,7 @@
  * the snapshot, local clients and the timer. The owner carries messages to and from other nodes.
  */
 import { randomBytes } from 'node:crypto'
+import { untilBeatMs } from '../../base/beat.driver.ts'
 import { hex } from '../../base/bytes.ts'
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -51,6 +52,7 @@ export class Consensus {
    */
   #checkedEncryption: Encryption | undefined
   #idleTicks = 0
+  #isResting = false
   #isStepping = false
   #isStopped = false
 
@@ -112,7 +114,7 @@ export class Consensus {
   start(outlet: ConsensusOutlet): void {
     this.#outlet = outlet
     this.#process({ kind: 'start' })
-    this.#tickEvery(TICK_MS)
+    this.#tickQuickly()
   }
 
   /** Handles a message from an admitted node. */
@@ -193,24 +195,36 @@ export class Consensus {
     this.#checkedEncryption = encryption
   }
 
-  #tickEvery(intervalMs: number): void {
-    clearInterval(this.#timer)
-    this.#timer = setInterval(() => {
+  #tickQuickly(): void {
+    clearTimeout(this.#timer)
+    this.#isResting = false
+    this.#timer = setInterval(() => this.#tick(1), TICK_MS)
+  }
+
+  /** Waits for the next multiple of `restMs`, and then runs the ticks of that interval together. */
+  #rest(restMs: number): void {
+    clearTimeout(this.#timer)
+    this.#isResting = true
+    this.#timer = setTimeout(() => this.#tick(restMs / TICK_MS), untilBeatMs(restMs))
+  }
+
+  #tick(count: number): void {
+    for (let tick = 0; tick < count; tick++) {
       this.#process({ kind: 'tick' })
       this.control.tick()
-      this.#outlet?.ticked()
-      if (!this.#outlet?.isAlone || this.#isStopped) return
-      // Keep the fast tick while requests are pending, since their deadlines are measured in ticks.
-      if (this.control.hasRequests) this.#idleTicks = 0
-      this.#idleTicks++
-      if (this.#idleTicks === IDLE_AFTER_TICKS) this.#tickEvery(IDLE_TICK_MS)
-    }, intervalMs)
+    }
+    this.#outlet?.ticked(count)
+    if (this.#isStopped) return
+    this.#idleTicks = this.control.hasRequests ? 0 : this.#idleTicks + count
+    const restMs = this.#idleTicks >= IDLE_AFTER_TICKS ? this.#outlet?.restMs() : undefined
+    if (restMs !== undefined) this.#rest(restMs)
+    else if (this.#isResting) this.#tickQuickly()
   }
 
   /** Processes an input. Inputs that arrive during processing are queued until it finishes. */
   #process(input: Input): void {
-    if (input.kind !== 'tick' && !this.#isStopped) {
-      if (this.#idleTicks >= IDLE_AFTER_TICKS) this.#tickEvery(TICK_MS)
+    if (!isRoutine(input) && !this.#isStopped) {
+      if (this.#isResting) this.#tickQuickly()
       this.#idleTicks = 0
     }
     this.#inputs.push(input)
@@ -310,6 +324,12 @@ export class Consensus {
   }
 }
 
+/** Reports whether an idle replica gets this input too: a tick, or a peer's poll or read. */
+function isRoutine(input: Input): boolean {
+  if (input.kind !== 'message') return input.kind === 'tick'
+  return input.message.kind === 'fetch' || input.message.kind === 'mark-query'
+}
+
 export type ConsensusOptions = {
   readonly disk: Disk
   /** The log's directory. It must exist durably, and contain nothing else. */
@@ -353,10 +373,13 @@ export type ConsensusOutlet = {
   applied(): void
   /** Called when `from` has violated the protocol and was ignored. */
   violated(from: NodeId, reason: string): void
-  /** Called after each tick. */
-  ticked(): void
-  /** True if there are no other nodes, which allows a slow tick while idle. */
-  readonly isAlone?: boolean
+  /** Called after `count` ticks. It is more than one after a rest. */
+  ticked(count: number): void
+  /**
+   * Returns the multiple of `TICK_MS` for which an idle log may rest between its ticks, or undefined
+   * if the owner needs each tick on time.
+   */
+  restMs(): number | undefined
 }
 
 /** Metrics of the log. */
@@ -375,11 +398,7 @@ export type ConsensusMeter = {
  */
 export const TICK_MS = 20
 
-/**
- * Idle ticks (one second) after which a single node switches to `IDLE_TICK_MS`, since it has no
- * messages to resend.
- */
+/** Ticks without a request or decision (one second) after which the log counts as idle. */
 const IDLE_AFTER_TICKS = 1_000 / TICK_MS
-const IDLE_TICK_MS = 1_000
 
 const BOOT_BYTES = 8

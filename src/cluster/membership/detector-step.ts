@@ -8,7 +8,7 @@ import type { MemberState } from './member-health.ts'
  *
  * - `members`: the current members and voters. New members start as heard.
  * - `heard`: any frame has arrived from a member.
- * - `heartbeat`: a heartbeat has arrived from a member.
+ * - `heartbeat`: a heartbeat has arrived from a member, `sinceTickMs` after the last tick.
  * - `refused`: a connection to `peer` was refused, so no process listens on its port.
  * - `relieved`: other nodes found the member down, leaving, slow or full, and reassigned its
  *   partitions. This node counts that as a failure of the member.
@@ -17,7 +17,8 @@ import type { MemberState } from './member-health.ts'
  * - `leave`: this node is about to stop, and announces that in its heartbeats.
  * - `progress`: the catch-up progress of this node's replicas.
  * - `vitals`: this node's current vitals, which its heartbeats carry.
- * - `tick`: `elapsedMs` have passed since the previous tick.
+ * - `tick`: `elapsedMs` have passed since the previous tick. With `isBeat`, the next tick may be a
+ *   whole heartbeat interval away, so a heartbeat is sent now.
  */
 export type DetectorInput =
   | {
@@ -26,7 +27,12 @@ export type DetectorInput =
       readonly voters: readonly NodeId[]
     }
   | { readonly kind: 'heard'; readonly from: NodeId }
-  | { readonly kind: 'heartbeat'; readonly from: NodeId; readonly heartbeat: Heartbeat }
+  | {
+      readonly kind: 'heartbeat'
+      readonly from: NodeId
+      readonly heartbeat: Heartbeat
+      readonly sinceTickMs?: number
+    }
   | { readonly kind: 'refused'; readonly peer: NodeId }
   | { readonly kind: 'relieved'; readonly member: NodeId }
   | { readonly kind: 'connected'; readonly peer: NodeId }
@@ -34,7 +40,7 @@ export type DetectorInput =
   | { readonly kind: 'leave' }
   | { readonly kind: 'progress'; readonly progress: Progress }
   | { readonly kind: 'vitals'; readonly vitals: Vitals }
-  | { readonly kind: 'tick'; readonly elapsedMs: number }
+  | { readonly kind: 'tick'; readonly elapsedMs: number; readonly isBeat?: boolean }
 
 /**
  * An effect of `Detector.step`.

@@ -65,7 +65,7 @@ export class Detector {
         this.#members.get(input.from)?.hearing.recordMessage(this.#nowMs)
         return []
       case 'heartbeat':
-        this.#receiveHeartbeat(input.from, input.heartbeat)
+        this.#receiveHeartbeat(input.from, input.heartbeat, input.sinceTickMs)
         return []
       case 'refused':
         this.#members.get(input.peer)?.hearing.recordRefusal()
@@ -92,7 +92,7 @@ export class Detector {
         return []
       case 'tick':
         this.#nowMs += Math.min(input.elapsedMs, TICK_TIME_MAX_MS)
-        this.#sinceHeartbeatMs += input.elapsedMs
+        this.#sinceHeartbeatMs += input.isBeat ? HEARTBEAT_MS : input.elapsedMs
         if (input.elapsedMs >= HARMFUL_STALL_MS) this.#stalledAtMs = this.#nowMs
         for (const { hearing } of this.#members.values()) hearing.tick(input.elapsedMs)
         this.#updateDisks(input.elapsedMs)
@@ -245,10 +245,10 @@ export class Detector {
     return unstarved.length >= quorum(this.#voters.length)
   }
 
-  #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
+  #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat, sinceTickMs = 0): void {
     const member = this.#members.get(from)
     if (member === undefined) return
-    member.hearing.recordMessage(this.#nowMs)
+    member.hearing.recordMessage(this.#nowMs, Math.min(sinceTickMs, TICK_TIME_MAX_MS))
     member.lastHeartbeat = {
       atMs: this.#nowMs,
       hears: new Set(hears),
@@ -399,7 +399,7 @@ const HEARTBEAT_MS = 200
 const CONTACT_PROOF_MS = 1_000
 
 /**
- * Maximum time counted per tick, which spans several regular ticks. A lower limit would slow
+ * Maximum time counted per tick, which is the longest rest between two ticks. A lower limit would slow
  * detection on a busy machine, and a higher limit would count this node's stalls as silence.
  */
 const TICK_TIME_MAX_MS = 200

@@ -140,21 +140,23 @@ export class Liveness {
   receive(from: NodeId, payload: Uint8Array): boolean {
     const heartbeat = decodeHeartbeat(payload)
     if (!heartbeat.ok) return false
-    this.#step({ kind: 'heartbeat', from, heartbeat: heartbeat.value })
+    const sinceTickMs = performance.now() - this.#lastTickMs
+    this.#step({ kind: 'heartbeat', from, heartbeat: heartbeat.value, sinceTickMs })
     const clockMs = heartbeat.value.vitals?.clockMs
     if (clockMs !== undefined) this.onClock?.(from, clockMs)
     return true
   }
 
   /**
-   * Advances the detector's time. Call it regularly: a late call counts as a stall of this node.
+   * Advances the detector's time. Call it regularly: a late call counts as a stall of this node,
+   * apart from the `restMs` for which it was put off.
    */
-  tick(): void {
+  tick(restMs = 0): void {
     const nowMs = performance.now()
     const elapsedMs = nowMs - this.#lastTickMs
     this.#lastTickMs = nowMs
-    this.#measureStalls(nowMs)
-    this.#step({ kind: 'tick', elapsedMs })
+    this.#measureStalls(nowMs, restMs)
+    this.#step({ kind: 'tick', elapsedMs, isBeat: restMs > 0 })
     if (this.isWithdrawn === this.#wasWithdrawn) return
     this.#wasWithdrawn = this.isWithdrawn
     if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN_MESSAGE, {})
@@ -165,9 +167,9 @@ export class Liveness {
    * Updates the stall meter, and warns if this node is starved of CPU. A new stall goes into the
    * very next heartbeat, because another stall may follow.
    */
-  #measureStalls(nowMs: number): void {
+  #measureStalls(nowMs: number, restMs: number): void {
     const before = this.#stallMeter.recent
-    this.#stallMeter.tick(nowMs)
+    this.#stallMeter.tick(nowMs, restMs)
     const stalls = this.#stallMeter.recent
     if (stalls === before) return
     if (this.#vitals !== undefined) this.setVitals(this.#vitals)

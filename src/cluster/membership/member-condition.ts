@@ -11,7 +11,12 @@ export function progressOf(health: readonly MemberHealth[]): ReadonlyMap<NodeId,
   return new Map(health.flatMap(({ id, progress }) => (progress ? [[id, progress]] : [])))
 }
 
-function conditionOf({ state, isSteady, isDiskSlow, vitals }: MemberHealth): MemberCondition {
+export function conditionOf({
+  state,
+  isSteady,
+  isDiskSlow,
+  vitals,
+}: MemberHealth): MemberCondition {
   if (state === 'down' || state === 'leaving') return state
   if (vitals?.isFull) return 'full'
   if (isDiskSlow) return 'slow'

@@ -3,6 +3,7 @@
  * passes events to the membership components.
  */
 
+import { BEAT_MS } from '../../base/beat.driver.ts'
 import { ChangeSignal } from '../../base/change-signal.ts'
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -204,8 +205,8 @@ export class ClusterMember implements ClusterAdmin {
       applied: () => this.#stateMayHaveChanged(),
       violated: (peer, reason) =>
         this.#options.report('warn', 'a node violated the cluster protocol', { peer, reason }),
-      ticked: () => this.#ticked(),
-      isAlone: this.#isAlone,
+      ticked: (count) => this.#ticked(count),
+      restMs: () => this.#restMs(),
     })
   }
 
@@ -416,19 +417,26 @@ export class ClusterMember implements ClusterAdmin {
     this.#eviction.membersChanged()
   }
 
-  #ticked(): void {
-    this.#tick++
-    const isLate = !this.#isAlone && this.roles.liveness.isTickLate
-    if (this.#tick % ROLES_TICKS === 0 || isLate) this.#tickRoles()
-    if (this.#tick % GUARD_TICKS === 0) this.guard.tick()
-    this.#changes.tick(this.#tick)
+  #restMs(): number | undefined {
+    if (this.#isAlone) return ALONE_REST_MS
+    return this.roles.isCalm ? BEAT_MS : undefined
   }
 
-  #tickRoles(): void {
+  #ticked(count: number): void {
+    const restMs = count > 1 ? count * TICK_MS : 0
+    const isLate = !this.#isAlone && this.roles.liveness.isTickLate
+    if (restMs > 0 || isLate || (this.#tick + 1) % ROLES_TICKS === 0) this.#tickRoles(restMs)
+    for (let left = count; left > 0; left--) {
+      if (++this.#tick % GUARD_TICKS === 0) this.guard.tick()
+      this.#changes.tick(this.#tick)
+    }
+  }
+
+  #tickRoles(restMs: number): void {
     if (this.#gate.ownEpoch === 0) return
     const isBound = Boolean(this.#members.find(this.#options.self)?.incarnation)
     if (!isBound) return
-    this.roles.tick(votersOf(this.#members))
+    this.roles.tick(votersOf(this.#members), restMs)
     if (!this.#isAlone) this.#links.review()
   }
 }
@@ -438,6 +446,9 @@ export class ClusterMember implements ClusterAdmin {
  * node's work, and a role change may take seconds anyway.
  */
 const ROLES_TICKS = ROLES_TICK_MS / TICK_MS
+
+/** Rest of an idle single node, which sends no heartbeats. */
+const ALONE_REST_MS = 5 * BEAT_MS
 
 /**
  * Ticks between saves of a busy node's disk clock. A rollback by less than twice this interval may

@@ -1,12 +1,14 @@
 /** Runs this node's failure detector, and updates the partition table from its findings. */
+import { BEAT_MS } from '../../base/beat.driver.ts'
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../base/port.ts'
 import { type MemberSituation, PartitionDirectory } from '../partition/directory.driver.ts'
-import { partitionSet } from '../partition/index.ts'
+import { partitionSet, ROLES_TICK_MS } from '../partition/index.ts'
 import { Moves } from '../rebalance/index.ts'
 import type { Report } from '../report.ts'
 import type { Vitals } from '../wire/index.ts'
 import { Liveness } from './liveness.driver.ts'
+import { conditionOf } from './member-condition.ts'
 
 export class Roles {
   readonly liveness: Liveness
@@ -14,8 +16,8 @@ export class Roles {
   readonly moves: Moves
   /** Called when all replicas of this node have caught up. */
   onCaughtUp: () => void = () => {}
-  /** Called every `ROLES_TICK_MS` on a member of a cluster. */
-  onTick: (hasQuorum: boolean) => void = () => {}
+  /** Is ticked with the roles on a member of a cluster, and prevents a rest while it has work. */
+  follower: { tick(hasQuorum: boolean): void; readonly hasWork: boolean } | undefined
   readonly #options: RolesOptions
   readonly #behind = new Set<PartitionId>()
   #lapses = 0
@@ -25,6 +27,7 @@ export class Roles {
   #hasUnreportedProgress = false
   #wasComplete = false
   #hasTicked = false
+  #isMoving = false
   #finishHandOver: (() => void) | undefined
 
   constructor(options: RolesOptions) {
@@ -56,6 +59,7 @@ export class Roles {
     })
     this.partitions.follow((table) => {
       this.#hasUnreportedProgress = true
+      this.#isMoving = table.rows.some(({ target }) => target !== undefined)
       moves.follow(table)
     })
   }
@@ -130,21 +134,40 @@ export class Roles {
   }
 
   /**
-   * Runs the periodic checks. Call it every `ROLES_TICK_MS`. `voters` are the sorted voters of the
-   * cluster that this node's disk belongs to.
+   * Runs the periodic checks. Call it every `ROLES_TICK_MS`, or after a rest of `restMs`. `voters`
+   * are the sorted voters of the cluster that this node's disk belongs to.
    */
-  tick(voters: readonly NodeId[]): void {
+  tick(voters: readonly NodeId[], restMs = 0): void {
     const { hasQuorum, isAlone } = this.#options
     this.#publishProgress()
     if (isAlone) return
     this.#hasTicked = true
-    this.liveness.tick()
+    this.liveness.tick(restMs)
     const situation = this.liveness.situation(voters)
     const isQuorate = hasQuorum()
-    this.onTick(isQuorate)
-    this.moves.tick(situation.conditions, isQuorate)
+    this.follower?.tick(isQuorate)
+    const ticks = Math.max(1, restMs / ROLES_TICK_MS)
+    for (let tick = 0; tick < ticks; tick++) this.moves.tick(situation.conditions, isQuorate)
     this.partitions.tick(situation, hasQuorum)
     if (this.partitions.led === 0 || !this.#canHandOver(situation)) this.#finishHandOver?.()
+  }
+
+  /**
+   * Whether the next tick may wait for a whole beat: all members are steady and have caught up, none
+   * has missed a heartbeat, and no partition is moving. The first sign of a failure ends this long
+   * before any timeout, so a failover takes no longer.
+   */
+  get isCalm(): boolean {
+    const hasWork = this.#isMoving || this.#hasUnreportedProgress || this.follower?.hasWork
+    if (!this.#hasTicked || hasWork || !this.partitions.isSettled) return false
+    return this.liveness
+      .health()
+      .every(
+        (member) =>
+          conditionOf(member) === 'steady' &&
+          member.silentMs < CALM_SILENCE_MS &&
+          !member.progress?.behind,
+      )
   }
 
   /**
@@ -202,6 +225,9 @@ export type RolesOptions = {
   readonly send: (to: readonly NodeId[], heartbeat: Uint8Array) => void
   readonly report: Report
 }
+
+/** Silence after which a heartbeat counts as missed. */
+const CALM_SILENCE_MS = 2 * BEAT_MS
 
 /** Hand-over timeout. A control state write takes milliseconds, and an operator is waiting. */
 const HAND_OVER_MS = 3_000

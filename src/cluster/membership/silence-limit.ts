@@ -20,10 +20,11 @@ export class SilenceLimit {
     this.#lastMessageMs = nowMs
   }
 
-  recordMessage(nowMs: number): void {
+  /** `nowMs` is the time of the last tick, and the message has arrived `sinceTickMs` later. */
+  recordMessage(nowMs: number, sinceTickMs = 0): void {
     const gapMs = this.silentMs(nowMs)
     if (gapMs > 0) this.#longestGapMs = Math.max(gapMs, this.#longestGapMs * DECAY)
-    this.#lastMessageMs = nowMs
+    this.#lastMessageMs = Math.max(this.#lastMessageMs, nowMs + sinceTickMs)
     this.#refusals = 0
   }
 
@@ -48,7 +49,7 @@ export class SilenceLimit {
   }
 
   silentMs(nowMs: number): number {
-    return nowMs - this.#lastMessageMs
+    return Math.max(0, nowMs - this.#lastMessageMs)
   }
 
   #timeoutMs(): number {

@@ -21,8 +21,9 @@ export class StallMeter {
     return endMs !== undefined && (this.#lastTickMs ?? endMs) - endMs < SHARED_STALL_MS
   }
 
-  tick(nowMs: number): void {
-    const durationMs = Math.round(nowMs - (this.#lastTickMs ?? nowMs))
+  /** `restMs` is the part of the gap for which the node has chosen to wait. */
+  tick(nowMs: number, restMs = 0): void {
+    const durationMs = Math.round(nowMs - restMs - (this.#lastTickMs ?? nowMs))
     this.#lastTickMs = nowMs
     const stalls = this.#stalls.filter(({ endMs }) => nowMs - endMs < STALL_WINDOW_MS)
     const isStall = durationMs >= STALL_MS

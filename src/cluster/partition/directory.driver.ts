@@ -172,6 +172,15 @@ export class PartitionDirectory {
     })
   }
 
+  /** Whether this node has a table, and is not waiting to write another. */
+  get isSettled(): boolean {
+    return (
+      this.#table !== undefined &&
+      this.#dueTicks + this.#moveDueTicks === 0 &&
+      !this.#isWriteBlocked
+    )
+  }
+
   /** Whether a write is in progress, or a failed write is waiting for its retry. */
   get #isWriteBlocked(): boolean {
     return this.#isWriting || this.#pauseTicks > 0

@@ -14,6 +14,7 @@
  *    so it grants nothing before a linearizable read.
  */
 import { randomUUID } from 'node:crypto'
+import { BEAT_MS, untilBeatMs } from '../../base/beat.driver.ts'
 import { ChangeSignal } from '../../base/change-signal.ts'
 import type { FollowedControl } from '../../base/control-follower.ts'
 import type { NodeId, PartitionId } from '../../base/ids.ts'
@@ -40,8 +41,8 @@ import {
 } from './lease-call.ts'
 import { LeaseTerm, type Moment } from './lease-term.ts'
 
-/** Interval between renewals. It leaves a node time to stall for 1.5 s without losing its lease. */
-const RENEW_MS = 500
+/** Interval between renewals. It leaves a node time to stall for 1.4 s without losing its lease. */
+const RENEW_MS = 3 * BEAT_MS
 
 /** Interval between attempts while there is no lease, or a node cannot be reached. */
 const RETRY_MS = 100
@@ -72,7 +73,6 @@ export class ReadLease {
   /** How far this node knows each voter's withdrawals, in the membership epoch `#epoch`. */
   readonly #cursors = new Map<NodeId, Cursor>()
   #epoch = 0
-  #lastRenewalMs = 0
   #firstRead: 'due' | 'pending' | 'done' = 'due'
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
@@ -157,12 +157,12 @@ export class ReadLease {
   }
 
   start(): void {
-    if (!this.#isAlone) this.#timer = setInterval(() => this.#tick(), RETRY_MS)
+    if (!this.#isAlone) this.#scheduleTick()
   }
 
   close(): void {
     this.#isClosed = true
-    clearInterval(this.#timer)
+    clearTimeout(this.#timer)
     this.#calls.close()
     this.#term.close()
     this.#member.progress.notify()
@@ -176,12 +176,18 @@ export class ReadLease {
     return this.#member.consensus.machine.membership.members.map(({ id }) => id)
   }
 
+  #scheduleTick(): void {
+    const isSettled = this.#firstRead === 'done' && this.#isInForce && this.isHeld
+    const delayMs = isSettled ? untilBeatMs(RENEW_MS) : RETRY_MS
+    this.#timer = setTimeout(() => this.#tick(), delayMs)
+  }
+
   #tick(): void {
+    this.#scheduleTick()
     if (this.#firstRead === 'due') void this.#readFirst()
     if (!this.#isInForce) return
-    const { isHeld } = this
-    if (!isHeld) this.#term.tick(RETRY_MS, this.#member.roles.expectsQuorum)
-    if (!isHeld || performance.now() - this.#lastRenewalMs >= RENEW_MS) void this.#renew()
+    if (!this.isHeld) this.#term.tick(RETRY_MS, this.#member.roles.expectsQuorum)
+    void this.#renew()
   }
 
   async #readFirst(): Promise<void> {
@@ -192,7 +198,6 @@ export class ReadLease {
 
   async #renew(): Promise<void> {
     const began = now()
-    this.#lastRenewalMs = began.monotonicMs
     const { membership } = this.#member.consensus.machine
     const { epoch } = membership
     // The withdrawals that other voters have confirmed may be unknown to a majority of these.

@@ -1,3 +1,4 @@
+import { onBeat } from '../../base/beat.driver.ts'
 import type { Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
@@ -58,7 +59,7 @@ export class NodeClock {
 
   start(): void {
     this.#tick()
-    this.#timer = systemClock.every(TICK_MS, () => this.#tick())
+    this.#timer = onBeat(TICK_MS, () => this.#tick())
   }
 
   status(): ClockStatus {

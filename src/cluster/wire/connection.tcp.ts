@@ -34,6 +34,7 @@ export class Connection {
   /** Ticks elapsed and bytes received since the last complete piece. */
   #incompleteTicks = 0
   #incompleteBytes = 0
+  #hasSentInTick = false
   #hasEnded = false
   #errorCode: string | undefined
   #awaitsFirstChunk = true
@@ -91,6 +92,7 @@ export class Connection {
   sendFrame(messages: readonly Message[]): void {
     const pieces = this.#frames?.writer.frame(messages)
     if (pieces === undefined) return
+    this.#hasSentInTick = true
     // Write long pieces separately, since TLS would copy the pieces of one write into one buffer.
     const isLong = pieces.some(({ length }) => length > SHARED_BYTES_MAX)
     if (isLong && 'encrypted' in this.#socket) {
@@ -101,8 +103,9 @@ export class Connection {
   }
 
   /**
-   * Sends a keepalive on an open connection. Closes the connection instead if an incoming frame is
-   * stuck, or nothing has arrived for `SILENT_TICKS_MAX` ticks. `isSlow` extends that limit.
+   * Sends a keepalive on an open connection, unless another frame was sent since the last tick.
+   * Closes the connection instead if an incoming frame is stuck, or nothing has arrived for
+   * `SILENT_TICKS_MAX` ticks. `isSlow` extends that limit.
    * Counting ticks instead of milliseconds ensures that, after a pause of this process, the data
    * that arrived during the pause is read first.
    */
@@ -116,7 +119,8 @@ export class Connection {
     } else {
       this.#incompleteTicks++
       this.#silentTicks++
-      this.sendFrame([])
+      if (!this.#hasSentInTick) this.sendFrame([])
+      this.#hasSentInTick = false
     }
   }
 

@@ -30,6 +30,9 @@ export class NodeMetrics {
       register: this.#registry,
       eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS,
     })
+    for (const name of SAMPLED_LAGS) {
+      this.#registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
+    }
     new Gauge({
       name: 'aether_build_info',
       help: 'Always 1; the label contains the version.',
@@ -163,10 +166,11 @@ export class NodeMetrics {
 const BUFFERED_DURATIONS_MAX = 1_000
 
 /**
- * Event loop sampling interval. Each sample wakes the process, and the default of 10 ms accounts
- * for a fifth of an idle node's CPU time.
+ * The library's statistics of the event loop are removed: they would wake an idle process for each
+ * sample, and their values include the sampling interval. `nodejs_eventloop_lag_seconds` stays.
  */
-const EVENT_LOOP_SAMPLE_MS = 100
+const SAMPLED_LAGS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99']
+const EVENT_LOOP_SAMPLE_MS = 3_600_000
 
 /** Methods that get their own label. Clients can send any method, so the rest count as `OTHER`. */
 const KNOWN_METHODS = new Set(['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'OPTIONS', 'PATCH'])

@@ -25,7 +25,7 @@ function open(disk: DiskTwin, storage: Storage): Promise<ConsensusDirectory> {
   })
 }
 
-const outlet = { send() {}, applied() {}, violated() {}, ticked() {} }
+const outlet = { send() {}, applied() {}, violated() {}, ticked() {}, restMs() {} }
 
 function write({ consensus }: ConsensusDirectory, key: string) {
   return consensus.control.write([{ kind: 'put', key, value: '' }], {

@@ -30,7 +30,7 @@ async function open(disk: DiskTwin, current?: Uint8Array, previous?: Uint8Array)
     await storage.close()
     throw cause
   })
-  consensus.start({ send() {}, applied() {}, violated() {}, ticked() {} })
+  consensus.start({ send() {}, applied() {}, violated() {}, ticked() {}, restMs() {} })
   const { control, machine } = consensus
   await control.execute({ kind: 'announce', node: 'n1', knows: LEVEL })
   await control.execute({ kind: 'enable', upTo: LEVEL })

@@ -8,6 +8,7 @@ export class Ticker {
   readonly #tick: (hosted: HostedReplica) => void
   readonly #tickMs: number
   readonly #busy = new Set<HostedReplica>()
+  #state: 'new' | 'started' | 'stopped' = 'new'
   #timer: NodeJS.Timeout | undefined
 
   constructor(tick: (hosted: HostedReplica) => void, tickMs = TICK_MS) {
@@ -15,24 +16,34 @@ export class Ticker {
     this.#tickMs = tickMs
   }
 
-  /**
-   * Starts the timer, which a single node does not need. Later calls do nothing, even after `stop`.
-   */
+  /** Begins ticking, which a single node does not need. Does nothing after `stop`. */
   start(): void {
-    this.#timer ??= setInterval(() => this.#tickAll(), this.#tickMs).unref()
+    if (this.#state === 'new') this.#state = 'started'
+    this.#schedule()
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    this.#state = 'stopped'
+    clearTimeout(this.#timer)
   }
 
   /** Ticks the replica for as long as it is busy. */
   add(hosted: HostedReplica): void {
     this.#busy.add(hosted)
+    this.#schedule()
   }
 
   delete(hosted: HostedReplica): void {
     this.#busy.delete(hosted)
+  }
+
+  #schedule(): void {
+    if (this.#state !== 'started' || this.#busy.size === 0) return
+    this.#timer ??= setTimeout(() => {
+      this.#tickAll()
+      this.#timer = undefined
+      this.#schedule()
+    }, this.#tickMs).unref()
   }
 
   #tickAll(): void {
