@@ -164,6 +164,7 @@ export class Detector {
   /** Returns the relay through which `listener` has last reported to hear `sender`, if any. */
   relayOf(listener: NodeId, sender: NodeId): NodeId | undefined {
     if (listener === this.#self) return this.#members.get(sender)?.relay
+    if (!this.#isHeard(listener)) return undefined
     const tunnels = this.#members.get(listener)?.lastHeartbeat?.vitals?.tunnels
     return tunnels?.find(({ from }) => from === sender)?.through
   }
