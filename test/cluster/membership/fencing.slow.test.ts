@@ -169,9 +169,9 @@ test('a member that was away while all others were replaced says so, and how to 
     "run `aether cluster remove n1` on n2. Then move this node's data",
   )
   const log = () => said.filter((line) => line.startsWith('this node has missed membership'))
-  await expect.poll(log, { timeout: 10_000 }).toHaveLength(1)
+  await expect.poll(log).toHaveLength(1)
   expect(log()[0]).toContain('aether cluster add n1')
-}, 20_000)
+})
 
 /** The only founder, when a member at `epoch` has dialed it that knows another disk under its name. */
 async function dialedAt(epoch: number) {
