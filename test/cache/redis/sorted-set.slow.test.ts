@@ -206,4 +206,4 @@ test('time and memory grow as the members do', async () => {
   expect(many.us).toBeLessThan(40 * few.us)
   const middle = await client.ask('zrange', 'many', '50000', '50000')
   expect(await client.ask('zrank', 'many', middle.replace(/^\*1 \$\d+ /, ''))).toBe(':50000')
-}, 30_000)
+})

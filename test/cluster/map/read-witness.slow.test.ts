@@ -38,6 +38,6 @@ test('a node without a replica is no witness', async () => {
 test('a relayed read has no witness, since the primary cannot check the disk of its sender', async () => {
   const world = await openWorld()
   world.network.cut(world.id(1), world.id(2))
-  await expect.poll(() => world.relays(2, 1), { timeout: 10_000 }).toEqual([world.id(3)])
+  await expect.poll(() => world.relays(2, 1)).toEqual([world.id(3)])
   expect(await witnessesOf(world, 2)).toEqual([undefined, undefined, undefined])
 })

@@ -63,7 +63,7 @@ test.each(['plugins', 'fetched'])(
     await client.get('public/com/acme/fetched/x/1/x-1.pom')
     const listed = async () =>
       (await client.get(`public/com/acme/${name}/maven-metadata.xml`)).body.toString()
-    await expect.poll(listed, { timeout: 10_000 }).toContain('<prefix>x</prefix>')
+    await expect.poll(listed).toContain('<prefix>x</prefix>')
     expect(await listed()).not.toContain('99.0')
   },
 )

@@ -74,7 +74,7 @@ describe('metadata of an artifact', () => {
     const [updated = ''] = listOf(first.body.toString(), 'lastUpdated')
     expect(updated).toMatch(/^20\d{12}$/)
     await expect
-      .poll(() => new Date().toISOString().replace(/\D/g, '').slice(0, 14), { timeout: 3_000 })
+      .poll(() => new Date().toISOString().replace(/\D/g, '').slice(0, 14))
       .not.toBe(updated)
     const second = await client.get(path)
     expect(second.body.equals(first.body)).toBe(true)

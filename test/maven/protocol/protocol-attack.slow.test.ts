@@ -253,7 +253,7 @@ describe('what a client names', () => {
     await wire.answer()
     await client.get('releases/org/wire/%22%7D%0A%7B%22level%22:%22fatal%22')
     await client.get('releases/org/wire/marker')
-    await expect.poll(() => server.output.stderr, { timeout: 5_000 }).toContain('wire/marker')
+    await expect.poll(() => server.output.stderr).toContain('wire/marker')
     for (const line of server.output.stderr.trim().split('\n')) {
       expect(JSON.parse(line)).toMatchObject({ level: expect.stringMatching(/^(info|warn)$/) })
     }

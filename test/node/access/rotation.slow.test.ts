@@ -42,9 +42,7 @@ test('an overlap keeps the old secret until its time, another rotation or a revo
   expect(await admin.ok('token list')).toMatch(/jobs .*never \(old secret in/)
   expect(await admin.ok('token list --json')).not.toMatch(/sha256/i)
   const third = await rotate('--overlap 1s')
-  await expect
-    .poll(() => statuses(first, second, third), { timeout: 10_000 })
-    .toEqual([401, 401, 200])
+  await expect.poll(() => statuses(first, second, third)).toEqual([401, 401, 200])
   const fourth = await rotate('--overlap 1h')
   await admin.ok('token revoke jobs')
   expect(await statuses(third, fourth)).toEqual([401, 401])

@@ -102,6 +102,6 @@ test('after a failure that ends the import, the files that wait for their turn a
   const root = treeOf(Object.fromEntries(files))
   expect((await run('import', root)).stderr).toContain('quota')
   await got('end-of-the-log')
-  await expect.poll(() => server.output.stderr, { timeout: 5_000 }).toContain('end-of-the-log')
+  await expect.poll(() => server.output.stderr).toContain('end-of-the-log')
   expect(server.output.stderr.match(/"status":507/g)?.length).toBeLessThanOrEqual(UPLOADS_MAX)
 })

@@ -50,7 +50,7 @@ test("a large jar's checksums cost one write, and do not read the jar again", as
 test('a new directory without a majority is unavailable, as if it had been read first', async () => {
   await using cluster = await openReplicatedRepository({ waitMs: 500 })
   const { tree } = cluster.nodes[0]
-  await expect.poll(() => tree.add('r', 'com'), { timeout: 10_000 }).toMatchObject({ ok: true })
+  await expect.poll(() => tree.add('r', 'com')).toMatchObject({ ok: true })
   cluster.world.kill(2)
   cluster.world.kill(3)
   expect(await tree.add('r', 'org')).toMatchObject({ error: { kind: 'unavailable' } })
