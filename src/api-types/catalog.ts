@@ -234,6 +234,8 @@ export const VersionDetails = z.object({
   ...Ids,
   version: z.string(),
   repositories: Texts,
+  /** Set if the group `public` includes none of these repositories. */
+  isOutsidePublic: z.optional(z.boolean()),
   ...Provenance,
   blocked: Blocked,
   packaging: OptionalText,

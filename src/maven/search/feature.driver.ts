@@ -111,7 +111,15 @@ export class ArtifactCatalog {
     const catalog = new Catalog(space, sleep)
     const popularity = new Popularity(parts)
     this.search = { store, facts, reader, space, policy, refresh, catalog, popularity }
-    this.details = { store, facts, reader, policy, tickets, hosting }
+    this.details = {
+      store,
+      facts,
+      reader,
+      policy,
+      tickets,
+      hosting,
+      repositories: parts.repositories,
+    }
     this.archetypes = new Archetypes({ search: this.search, reader, sleep })
     this.checksums = new ChecksumPostings(space)
   }

@@ -2,7 +2,7 @@ import { Link } from 'wouter-preact'
 import type { Deployment } from '../../../api-types/catalog.ts'
 import { useSession } from '../../api/session.ts'
 import { Snippets } from '../../components/code.tsx'
-import { Badge } from '../../components/feedback.tsx'
+import { Badge, Notice } from '../../components/feedback.tsx'
 import { Card, Facts } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
 import { href, useQueryParameter } from '../../location.ts'
@@ -22,6 +22,7 @@ export function Overview({ shown }: Props) {
   return (
     <div class="split">
       <div class="stack">
+        {version.isOutsidePublic && <OutsidePublic repository={version.repositories[0] ?? ''} />}
         <Card>
           <Snippets
             label="Build tool"
@@ -38,6 +39,17 @@ export function Overview({ shown }: Props) {
         {artifact.hasBadge && <VersionBadge artifact={artifact} />}
       </div>
     </div>
+  )
+}
+
+function OutsidePublic({ repository }: { readonly repository: string }) {
+  const url = useSession().publicUrl + href`/repository/${repository}`
+  return (
+    <Notice tone="warning">
+      Builds with the standard settings do not find this version, because {repository} is not in the
+      group public. An administrator can add it there, or your build can declare the repository{' '}
+      <code class="breakable">{url}</code>.
+    </Notice>
   )
 }
 

@@ -24,6 +24,7 @@ import {
   type VersionFile,
 } from '../../read/stored-versions.ts'
 import { type HeldVersion, listStoredVersions, readPage } from '../../read/version-pages.ts'
+import { memberNamesOf, PUBLIC, type Repositories } from '../../repositories/repository.ts'
 import type { FactSource } from '../../store/facts.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { newestVersion } from '../newest-version.ts'
@@ -37,6 +38,7 @@ export type DetailsParts = {
   readonly policy: DownloadPolicy
   readonly tickets: Tickets
   readonly hosting: Hosting
+  readonly repositories: Repositories
 }
 
 /** A version and its files. `files` is never empty. */
@@ -156,11 +158,13 @@ export async function describeVersion(
   if (!javadoc.ok) return javadoc
   const sources = await issueContentsPath(parts, scope, found, 'sources')
   if (!sources.ok) return sources
+  const inPublic = memberNamesOf(PUBLIC, parts.repositories.settings)
   return ok({
     groupId,
     artifactId,
     version,
     repositories,
+    isOutsidePublic: !repositories.some((name) => inPublic.has(name)) || undefined,
     ...provenanceOf(mainFileOf(files), scope),
     blocked: blockOnVersion(parts.policy, files),
     packaging: fileOfKind(files, 'pom')?.stored.record.packaging,

@@ -212,6 +212,15 @@ describe('details', () => {
     ])
   })
 
+  test('say whether the group public has the version', async () => {
+    await admin.ok('repo add apart --type hosted --no-public')
+    await admin.deploy('org.apart:tool:1', 'apart')
+    const path = 'artifacts/org.apart:tool/versions/1'
+    expect((await read(admin, path)).isOutsidePublic).toBe(true)
+    expect((await read(admin, `artifacts/${CART}/versions/1.10`)).isOutsidePublic).toBeUndefined()
+    await admin.ok('delete org.apart:tool:1 --repository apart --purge')
+  })
+
   test('take licence and dependencies from the effective POM', async () => {
     expect(await read(admin, `artifacts/${CART}/versions/1.10/pom`)).toEqual({
       description: 'Holds what customers buy',
