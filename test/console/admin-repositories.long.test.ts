@@ -90,6 +90,10 @@ test('adds, changes and removes an upstream', async () => {
   await see(page, `it answers 401: "${MARKUP}"`)
   await see(page, 'Authentication failed in a connection test')
   await checkPage(page, 'repository-test')
+  const home = await open('/')
+  await see(home, 'The upstream of vendor is failing')
+  await checkPage(home, 'home-failing-upstream')
+  await home.close()
   await press(page, 'Reset')
   await see(page, 'Cleared earlier failures')
 
@@ -300,12 +304,16 @@ test('picks the members of a group and their order', async () => {
   await press(page, 'Save')
   await see(page, /^snapshots, releases$/)
 
-  await admin.ok('repo add held --type hosted')
+  await admin.ok('repo add held --type hosted --no-public')
+  await admin.deploy('org.held:tool:1', 'held')
   await admin.ok('repo set picked --members held')
   const member = await open('/repositories/held')
   await press(member, 'Remove repository held')
   await see(member, 'First remove it from the members of picked')
   await checkPage(member, 'repository-held')
+  await member.goto(`${admin.url}/console/artifacts/org.held/tool/1`)
+  await see(member, 'held is not in the group public')
+  await checkPage(member, 'artifact-outside-public')
   await submit(page, 'Remove repository picked')
 })
 

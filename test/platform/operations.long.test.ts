@@ -86,7 +86,8 @@ describe('one jar as web and worker', { shuffle: false }, () => {
     expect((await node.ok('blueprint scale shop web 2')).stdout).toContain('web 2 of 2')
     expect(await pidsOf('web')).toContain(first)
     expect((await node.ok('audit --action scale')).stdout).toContain('web to 2')
-    expect((await node.json('blueprint rollback shop')).slices[0].artifact).toBe('com.acme:shop:1')
+    const [web] = (await node.json('blueprint rollback shop')).slices
+    expect(web).toMatchObject({ artifact: 'com.acme:shop:1', wanted: 2 })
   })
 
   test('scale rejects instances that have no room', async () => {

@@ -1,3 +1,5 @@
+import { Link } from 'wouter-preact'
+import { shownState } from '../../../api-types/upstream-state.ts'
 import { showCount } from '../../../base/text.ts'
 import { NO_BACKUP } from '../../../safeguards/doctor/backup-checks.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
@@ -5,9 +7,10 @@ import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
 import { Advice } from '../../components/advice.tsx'
 import { Button } from '../../components/button.tsx'
 import { saveFile } from '../../components/download-link.tsx'
-import { Badge } from '../../components/feedback.tsx'
+import { Badge, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { toast } from '../../components/toast.tsx'
+import { href } from '../../location.ts'
 import type { Overview, Steps } from './steps.ts'
 
 type ChangeProps = { readonly onChange: () => void }
@@ -22,6 +25,10 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
     ok: passed = [],
     'not-checked': unchecked = [],
   } = Object.groupBy(shown, ({ status }) => status)
+  // `doctor` only warns of these, and warnings are folded.
+  const failing = (facts.upstreams.ok ? facts.upstreams.value.remotes : []).filter((upstream) =>
+    ['failing', 'blocked'].includes(shownState(upstream)),
+  )
   const saveSupportBundle = () => {
     const { name, text } = supportBundle(facts, findings)
     saveFile(new Blob([text]), name)
@@ -39,8 +46,16 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
         </>
       }
     >
+      {failing.map(({ name }) => (
+        <Notice key={name} tone="warning">
+          The upstream of <Link href={href`/repositories/${name}`}>{name}</Link> is failing.
+        </Notice>
+      ))}
       {problem.length === 0 ? (
-        <p>No problems found{shown.length < findings.length && ' besides the open first steps'}.</p>
+        <p>
+          No {failing.length > 0 && 'other '}problems found
+          {shown.length < findings.length && ' besides the open first steps'}.
+        </p>
       ) : (
         <FindingList findings={problem} onChange={onChange} />
       )}
