@@ -296,9 +296,14 @@ export class Ownership {
     matches: (file: FileFact) => boolean,
   ): Promise<Result<readonly ProxyRepository[], Refusal>> {
     if (kind === 'other') return ok([])
+    const { tree, facts } = this.#parts
     const sources: ProxyRepository[] = []
     for (const proxy of proxies) {
-      const artifactFacts = await this.#parts.facts.of(proxy.name, artifactDirectory)
+      // Most proxies have nothing of the group. One entry shows that for all of its artifacts.
+      const hasGroup = await tree.has(proxy.name, parentOf(artifactDirectory))
+      if (!hasGroup.ok) return hasGroup
+      if (!hasGroup.value) continue
+      const artifactFacts = await facts.of(proxy.name, artifactDirectory)
       if (!artifactFacts.ok) return artifactFacts
       if (artifactFacts.value.files.some(matches)) sources.push(proxy)
     }
