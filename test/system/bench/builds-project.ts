@@ -63,10 +63,10 @@ export class Project {
     return (performance.now() - startMs) / 1_000
   }
 
-  /** Returns the number of POMs that the latest build has downloaded. */
-  countPoms(tool: Tool): number {
+  /** Returns the number of POMs, jars and module files that the latest build has downloaded. */
+  countFiles(tool: Tool): number {
     const cwd = tool === 'Gradle' ? join(this.#gradleHome, GRADLE_MODULES) : this.#mavenLocal
-    return globSync('**/*.pom', { cwd }).length
+    return globSync('**/*.{pom,jar,module}', { cwd }).length
   }
 
   #maven(origin: string, isParallel: boolean): string[] {

@@ -60,8 +60,8 @@ const NEXUS_WARM_UP_BUILDS = 3
 /** A build's duration, and the CPU time of its server, if it has one. */
 type Timing = { readonly seconds: number; readonly serverSeconds?: number }
 
-/** `poms` were downloaded by the build, and `pomRequests` reached Central. */
-type Sample = Timing & { readonly poms: number; readonly pomRequests: number }
+/** `files` were downloaded by the build, and `requests` reached Central. */
+type Sample = Timing & { readonly files: number; readonly requests: number }
 type Case = { readonly title: string; readonly tool: Tool; readonly build: () => Promise<Timing> }
 type Row = { readonly title: string; readonly samples: Sample[] }
 
@@ -262,8 +262,7 @@ async function sampleOf({ project, upstream }: Site, { tool, build }: Case): Pro
     upstream.requests.length = 0
     const timing = await build()
     if (upstream.recordedCount > recordedCount) continue
-    const pomRequests = upstream.requests.filter((path) => path.endsWith('.pom')).length
-    return { ...timing, poms: project.countPoms(tool), pomRequests }
+    return { ...timing, files: project.countFiles(tool), requests: upstream.requests.length }
   }
 }
 
@@ -277,7 +276,7 @@ function tableOf(rows: readonly Row[]): string {
       `${round(median('seconds'))} s`,
       ratioText(spreadOf(ratios)),
       `${round(median('serverSeconds'))} s`,
-      `${median('pomRequests')} for ${median('poms')} POMs`,
+      `${median('requests')} for ${median('files')} files`,
     ]
   })
   const headings = ['time', 'relative to the first row', 'server CPU time', 'requests to Central']
