@@ -330,7 +330,7 @@ export const searchArtifacts = adminSpec({
  */
 const UpstreamCause = z.optional(z.string())
 
-/** The POMs that a proxy has prefetched, and how many of them were then used. */
+/** The files that a proxy has prefetched, and how many of them were then used. */
 const GuessStatus = z.object({
   sent: z.number(),
   used: z.number(),

@@ -127,9 +127,9 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     choices: ['on', 'off'],
     argument: 'mode',
-    help: 'on or off: request the POMs that a build will need next; on by default for upstreams without credentials',
+    help: 'on or off: request the POMs and jars that a build will need next; on by default for upstreams without credentials',
     field: {
-      label: 'Prefetch POMs',
+      label: 'Prefetch',
       form: 'edit',
       section: 'connection',
       hint: 'Speeds up first builds. If not set, it is on for upstreams without credentials.',

@@ -39,12 +39,12 @@ const GAUGES: readonly Gauge[] = [
 const COUNTERS: readonly Omit<Gauge, 'isTotal'>[] = [
   {
     name: 'aether_remote_guesses_total',
-    help: 'POMs that this node prefetched from the upstream.',
+    help: 'Files that this node prefetched from the upstream.',
     measure: ({ guesses }) => guesses?.sent ?? 0,
   },
   {
     name: 'aether_remote_guesses_used_total',
-    help: 'POMs that this node prefetched, and that builds then used.',
+    help: 'Files that this node prefetched, and that builds then used.',
     measure: ({ guesses }) => guesses?.used ?? 0,
   },
 ]

@@ -135,6 +135,11 @@ export class EffectivePoms {
     return this.#resolveRoot(gav, await this.#readRoot(gav, bytes))
   }
 
+  /** Returns the POM as it is written, without waiting for its parents and BOMs. */
+  async declaredOf(gav: Gav, bytes?: Uint8Array): Promise<DeclaredPom | undefined> {
+    return (await this.#readRoot(gav, bytes)).declared
+  }
+
   /** Returns the effective POM as the project's own build sees it, and not as a dependency. */
   async ofProject(gav: Gav): Promise<EffectivePom | undefined> {
     const read = await this.#readRoot(gav, undefined)

@@ -1,5 +1,5 @@
 import { errorMessage } from '../../base/text.ts'
-import type { Log, Principal } from '../../slice/index.ts'
+import type { Log } from '../../slice/index.ts'
 import { isReleasePom, type LayoutPath } from '../model/layout.ts'
 import { allowsGuesses } from '../proxy/guessed-responses.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
@@ -19,12 +19,14 @@ const WALK_MS = 2 * 60_000
  */
 const WALKED_BYTES_MAX = 24 * 1_024 * 1_024
 
-/** Limit on walks. Each user has one for each proxy that has just fetched a POM for it. */
+/** Limit on walks. A user's tool has one for each proxy that has just fetched a POM for it. */
 const WALKS_MAX = 1_000
 
 type PomGuesserParts = UpstreamPomsParts & { readonly log: Log }
 
-/** Makes a proxy that has fetched a POM for a build request the POMs that the build needs next. */
+type BuildRequest = Pick<Build, 'principal' | 'tool'> & { readonly repository: Repository }
+
+/** Makes a proxy that has fetched a POM for a build request the files that the build needs next. */
 export class PomGuesser {
   readonly #parts: PomGuesserParts
   readonly #walks = new Map<string, { readonly walk: PomWalk; readonly source: UpstreamPoms }>()
@@ -37,7 +39,7 @@ export class PomGuesser {
 
   /** Takes note of a file that a build is served. Returns at once. */
   follow(
-    { principal, repository }: { readonly principal: Principal; readonly repository: Repository },
+    { principal, repository, tool }: BuildRequest,
     layout: LayoutPath,
     file: FoundFile | ArrivingFile,
   ): void {
@@ -47,12 +49,12 @@ export class PomGuesser {
     if (proxy === undefined || !allowsGuesses(proxy)) return
     const { copies, log } = this.#parts
     if (copies.upstreamOf(proxy).guesses.pause !== undefined) return
-    this.#walkOf({ principal, repository: repository.name, proxy })
+    this.#walkOf({ principal, repository: repository.name, proxy, tool })
       ?.follow(layout.coordinates)
       .catch((cause) => {
         if (this.#isClosed) return
         const fields = { repository: proxy.name, path: layout.path, reason: errorMessage(cause) }
-        log.warn(fields, 'POMs could not be prefetched')
+        log.warn(fields, 'files could not be prefetched')
       })
   }
 
@@ -62,13 +64,13 @@ export class PomGuesser {
   }
 
   #walkOf(build: Build): PomWalk | undefined {
-    const { principal, repository, proxy } = build
-    const key = JSON.stringify([principal.name, repository, proxy.via, settingsKeyOf(proxy)])
+    const { principal, repository, proxy, tool } = build
+    const key = JSON.stringify([principal.name, tool, repository, proxy.via, settingsKeyOf(proxy)])
     const open = this.#walks.get(key)
     if (open !== undefined || this.#walks.size >= WALKS_MAX) return open?.walk
     const source = new UpstreamPoms(this.#parts, build)
     let reservedBytes = 0
-    const walk = new PomWalk(source, (sizeBytes) => {
+    const walk = new PomWalk(source, tool, (sizeBytes) => {
       if (source.isClosed || sizeBytes > this.#freeBytes) return false
       this.#freeBytes -= sizeBytes
       reservedBytes += sizeBytes

@@ -2,7 +2,7 @@ import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Principal } from '../../slice/index.ts'
 import { isValidGav } from '../dependencies/pom-source.ts'
 import { artifactPath, type Gav } from '../model/coordinates.ts'
-import { type ArtifactPath, isReleasePom, parseLayout } from '../model/layout.ts'
+import { type ArtifactPath, isRelease, parseLayout } from '../model/layout.ts'
 import { findReadableForFile } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { readStart } from '../proxy/explanation.ts'
@@ -15,6 +15,7 @@ import { readContent } from '../store/content.ts'
 import type { LocationIndex } from '../store/location-index.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { BuildTool } from './pom-walk.ts'
 
 export type UpstreamPomsParts = {
   readonly store: ArtifactStore
@@ -29,6 +30,7 @@ export type UpstreamPomsParts = {
 /** A build, as far as its requests identify it, and the proxy that has fetched a POM for it. */
 export type Build = {
   readonly principal: Principal
+  readonly tool: BuildTool | undefined
   /** The name of the repository from which the build resolves. */
   readonly repository: string
   readonly proxy: ProxyRepository
@@ -70,6 +72,13 @@ export class UpstreamPoms {
     // Requests are served before the caller parses the POM.
     await sleep(0)
     return bytes
+  }
+
+  /** Guesses another file of a version whose POM `pom` has returned. */
+  async guessBesidePom(gav: Gav, extension: string): Promise<void> {
+    const layout = layoutOf(gav, extension)
+    if (layout === undefined) return
+    await this.#parts.copies.guess(this.#build.proxy, layout, () => this.#mayGuess(layout))
   }
 
   /** Reports whether this node's replica shows a copy in the proxy. */
@@ -114,15 +123,18 @@ export class UpstreamPoms {
     if (policy.checkBlocks(layout) ?? policy.checkBeforeFetch(current, layout)) return false
     const verdict = await ownership.judge(upstreams, layout, { mayWait: false })
     if (!verdict.ok || !verdict.value.queried.includes(current)) return false
-    const stored = await this.#members.find(readable.value, layout)
+    const stored = await this.#members.findLikely(readable.value, layout)
     return stored.ok && stored.value === undefined
   }
 }
 
-/** Returns the path of a release's POM, or undefined for a SNAPSHOT, a range or an invalid name. */
-function layoutOf({ groupId, artifactId, version }: Gav): ArtifactPath | undefined {
+/** Returns the path of a release's file, or undefined for a SNAPSHOT, a range or an invalid name. */
+function layoutOf(
+  { groupId, artifactId, version }: Gav,
+  extension = 'pom',
+): ArtifactPath | undefined {
   const gav = { groupId, artifactId, version }
   if (!isValidGav(gav)) return undefined
-  const layout = parseLayout(artifactPath({ ...gav, extension: 'pom' }))
-  return isReleasePom(layout) ? layout : undefined
+  const layout = parseLayout(artifactPath({ ...gav, extension }))
+  return isRelease(layout) ? layout : undefined
 }

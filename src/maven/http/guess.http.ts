@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { Exchange } from '../../slice/index.ts'
+import type { BuildTool } from '../guessing/pom-walk.ts'
 import { isReleasePom, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -29,6 +30,12 @@ export function mayBeBuild(request: IncomingMessage): boolean {
 
 export function mayBeBuildTool({ headers }: IncomingMessage): boolean {
   return !OTHER_CLIENTS.test(headers['user-agent'] ?? '')
+}
+
+export function buildToolOf({ headers }: IncomingMessage): BuildTool | undefined {
+  const agent = headers['user-agent']
+  if (agent?.startsWith('Apache-Maven/')) return 'maven'
+  return agent?.startsWith('Gradle/') ? 'gradle' : undefined
 }
 
 /** The response to every guess that is not served. It is not a 404, because the file may exist. */

@@ -50,7 +50,7 @@ import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
 import { FileSender, type SendResult } from './file-sender.http.ts'
 import { generatedFileAt } from './generated-files.ts'
-import { mayBeBuild, mayBeBuildTool } from './guess.http.ts'
+import { buildToolOf, mayBeBuild, mayBeBuildTool } from './guess.http.ts'
 import { arrivingHead, generatedHead } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, sendArriving, sendBytes } from './response.http.ts'
@@ -240,7 +240,9 @@ export class MavenHttp {
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
     const { request, principal } = exchange
-    if (mayBeBuild(request)) guesser.follow({ principal, repository }, layout, file.value)
+    if (mayBeBuild(request)) {
+      guesser.follow({ principal, repository, tool: buildToolOf(request) }, layout, file.value)
+    }
     if (file.value.kind === 'stored') return this.#sender.file(exchange, file.value, target.path)
     await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
     return undefined

@@ -1,13 +1,16 @@
+/** `max` guesses may be sent before any is used, and each used guess earns `perUse` more. */
+type Credit = { readonly max: number; readonly perUse: number }
+
 /**
- * Number of guesses that may be sent before any is used. Maven reads a plugin's POM long before
- * those of its dependencies, and a large plugin has over 200 of them.
+ * Maven reads a plugin's POM long before those of its dependencies, and a large plugin has over 200
+ * of them. Guessing goes on while every second guess is used.
  */
-const CREDIT_MAX = 400
+export const POM_CREDIT: Credit = { max: 400, perUse: 2 }
 
-/** The credit that a used guess earns. Guessing thus goes on while every second guess is used. */
-const CREDIT_PER_USE = 2
+/** A wrong jar costs far more bytes, so four in five must be used. A service has about 200 jars. */
+export const JAR_CREDIT: Credit = { max: 200, perUse: 1.25 }
 
-/** Declined guesses in a row, which show that the upstream is an Aether without these POMs. */
+/** Declined guesses in a row, which show that the upstream is an Aether without these files. */
 const DECLINED_MAX = 20
 
 /**
@@ -21,10 +24,16 @@ const REFILL_MS = 30 * 60_000
 
 /** Keeps guesses few while few are used, as when a scanner requests unrelated POMs. */
 export class GuessBudget {
-  #credit = CREDIT_MAX
+  readonly #limits: Credit
+  #credit: number
   #declined = 0
   #connections = CONNECTIONS.first
   #spentMs: number | undefined
+
+  constructor(limits: Credit) {
+    this.#limits = limits
+    this.#credit = limits.max
+  }
 
   isExhausted(nowMs: number): boolean {
     this.#refill(nowMs)
@@ -51,14 +60,14 @@ export class GuessBudget {
   }
 
   recordUse(): void {
-    this.#credit = Math.min(this.#credit + CREDIT_PER_USE, CREDIT_MAX)
+    this.#credit = Math.min(this.#credit + this.#limits.perUse, this.#limits.max)
     this.#declined = 0
     this.#connections = Math.min(this.#connections + 1, CONNECTIONS.max)
   }
 
   #refill(nowMs: number): void {
     if (isRecent(this.#spentMs, REFILL_MS, nowMs)) return
-    this.#credit = CREDIT_MAX
+    this.#credit = this.#limits.max
     this.#declined = 0
     this.#connections = CONNECTIONS.first
   }

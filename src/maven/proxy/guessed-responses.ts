@@ -8,7 +8,7 @@ import { budgeted } from '../store/heap-budget.ts'
 import { hasCredentials } from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
 import { readStart } from './explanation.ts'
-import { GuessBudget, isRecent } from './guess-budget.ts'
+import { GuessBudget, isRecent, JAR_CREDIT, POM_CREDIT } from './guess-budget.ts'
 import type { GuessTraffic } from './guess-traffic.ts'
 import {
   discardBody,
@@ -25,7 +25,7 @@ import type { UpstreamHistory } from './upstream-history.ts'
 /** The request header that marks a guess. */
 export const GUESS_HEADER = 'aether-guess'
 
-/** The status with which an Aether declines a guess for a POM that it has not stored. */
+/** The status with which an Aether declines a guess for anything but a stored POM. */
 const DECLINED = 412
 
 /** Limit on guesses that wait for a connection. Any more would arrive too late to be useful. */
@@ -37,10 +37,19 @@ const HOLD_MS = 2 * 60_000
 /** Memory limit for the held responses of all upstreams. The POMs of a large build take 10 MB. */
 const HELD_BYTES_MAX = 128 * 1_024 * 1_024
 
+/** Jars are guessed only while less than this share of that memory is used, which spares POMs. */
+const JAR_MEMORY_SHARE = 1 / 2
+
+/** The share of the connections that jars may use. A build waits for its POMs first. */
+const JAR_CONNECTION_SHARE = 1 / 4
+
+/** A larger file is not held in memory. Nineteen in twenty jars are smaller. */
+const FILE_BYTES_MAX = POM_BYTES_MAX
+
 /** The estimated size of a held response without its body. */
 const HEAD_BYTES = 2_048
 
-/** Limits of the list of guessed POMs, which are not guessed again. It covers hundreds of builds. */
+/** Limits of the list of guessed files, which are not guessed again. It covers hundreds of builds. */
 const GUESSED = { rememberedMs: 60 * 60_000, max: 80_000 }
 
 /** How long a request relies on a guess in flight alone. After that, the guess may be hanging. */
@@ -84,21 +93,22 @@ export function allowsGuesses(proxy: ProxyRepository): boolean {
 }
 
 /**
- * Requests POMs before a build does, and holds the responses in memory. A fetch takes such a
+ * Requests files before a build does, and holds the responses in memory. A fetch takes such a
  * response in place of its own, so it passes the same checks. All paths are percent-encoded.
  */
 export class GuessedResponses {
   readonly #parts: GuessedResponsesParts
   readonly #proxy: ProxyRepository
   readonly #traffic: GuessTraffic
-  /** The budget sets its size. */
+  /** The budget for POMs sets their sizes. A jar needs both. */
   readonly #connections = new Semaphore(0, QUEUED_MAX)
+  readonly #jarConnections = new Semaphore(0, QUEUED_MAX)
   /** The guesses that no request has taken yet. Undefined stands for a useless response. */
   readonly #inFlight = new Map<string, Promise<Exchange | undefined>>()
   readonly #memory: GuessMemory
   /** Keeps this upstream's entries in the shared memory apart from those of others. */
   #owner: number
-  #budget = new GuessBudget()
+  #budgets = createBudgets()
   #failedAtMs: number | undefined
   #sent = 0
   #used = 0
@@ -121,7 +131,7 @@ export class GuessedResponses {
     const nowMs = this.#parts.clock.nowMs()
     if (isRecent(this.#traffic.rateLimitedAtMs, RATE_LIMIT_PAUSE_MS, nowMs)) return 'rate-limit'
     if (!this.#isHealthy || isRecent(this.#failedAtMs, FAILURE_PAUSE_MS, nowMs)) return 'failure'
-    return this.#budget.isExhausted(nowMs) ? 'unused' : undefined
+    return this.#budgets.pom.isExhausted(nowMs) ? 'unused' : undefined
   }
 
   get #isHealthy(): boolean {
@@ -133,14 +143,14 @@ export class GuessedResponses {
   reset(): void {
     this.#inFlight.clear()
     this.#owner = this.#memory.nextOwner++
-    this.#budget = new GuessBudget()
+    this.#budgets = createBudgets()
     this.#failedAtMs = undefined
     this.#traffic.rateLimitedAtMs = undefined
   }
 
   /**
-   * Guesses a POM, and returns its unverified content, also if it was guessed before. `isWanted` is
-   * called when a connection is free, since a build may have requested the POM by then.
+   * Guesses a file, and returns its unverified content, also if it was guessed before. `isWanted` is
+   * called when a connection is free, since a build may have requested the file by then.
    */
   guess(
     path: string,
@@ -155,13 +165,15 @@ export class GuessedResponses {
       const sending = this.#send(path, headers)
       content.resolve(this.#peek(path))
       await sending
-      // A request that has taken the POM meanwhile gets the checksum file itself.
+      // A request that has taken the file meanwhile gets the checksum file itself.
       const held = this.#memory.held.peek(this.#keyOf(path))
       const needsSum = held && algorithmsOf(announcedSums(held.response.headers)).length === 0
       if (needsSum && this.pause === undefined) await this.#send(`${path}.sha1`, headers)
     }
     this.#adjustConnections()
-    this.#connections.run(send).then(() => content.resolve(this.#peek(path)), content.reject)
+    const run = () => this.#connections.run(send)
+    const running = kindOf(path) === 'jar' ? this.#jarConnections.run(run) : run()
+    running.then(() => content.resolve(this.#peek(path)), content.reject)
     return content.promise
   }
 
@@ -174,9 +186,9 @@ export class GuessedResponses {
     // An old response must not make a failing upstream look healthy.
     if (!this.#isHealthy) return request()
     const exchange = guess instanceof Promise ? await this.#awaitGuess(guess, request) : guess
-    if (isHeld(exchange) && path.endsWith('.pom')) {
+    if (isHeld(exchange) && !path.endsWith('.sha1')) {
       this.#used += 1
-      this.#budget.recordUse()
+      this.#budgetOf(path).recordUse()
       this.#adjustConnections()
     }
     return exchange
@@ -204,17 +216,26 @@ export class GuessedResponses {
     const { clock, client } = this.#parts
     const guessedAtMs = this.#memory.guessedAtMs.peek(this.#keyOf(path))
     const isGuessed = isRecent(guessedAtMs, GUESSED.rememberedMs, clock.nowMs())
-    return !isGuessed && this.pause === undefined && !client.isBusy
+    if (isGuessed || this.pause !== undefined || client.isBusy) return false
+    const { calculatedSize, maxSize } = this.#memory.held
+    if (kindOf(path) === 'jar' && calculatedSize >= maxSize * JAR_MEMORY_SHARE) return false
+    return !this.#budgetOf(path).isExhausted(clock.nowMs())
+  }
+
+  #budgetOf(path: string): GuessBudget {
+    return this.#budgets[kindOf(path)]
   }
 
   #adjustConnections(): void {
-    this.#connections.resize(this.#budget.connections(this.#parts.clock.nowMs()))
+    const count = this.#budgets.pom.connections(this.#parts.clock.nowMs())
+    this.#connections.resize(count)
+    this.#jarConnections.resize(Math.floor(count * JAR_CONNECTION_SHARE))
   }
 
   #recordGuess(path: string): void {
     const nowMs = this.#parts.clock.nowMs()
     this.#memory.guessedAtMs.set(this.#keyOf(path), nowMs)
-    this.#budget.spend(nowMs)
+    this.#budgetOf(path).spend(nowMs)
     this.#sent += 1
   }
 
@@ -243,15 +264,19 @@ export class GuessedResponses {
     if (exchange.kind === 'not-found') return exchange
     if (exchange.kind === 'rate-limited') this.#traffic.rateLimitedAtMs = clock.nowMs()
     if (exchange.kind === 'failed' && exchange.response.status === DECLINED) {
-      this.#budget.recordDeclined()
+      this.#budgetOf(path).recordDeclined()
     }
     const isDenied =
       exchange.kind === 'denied' && exchange.response.status !== upstream.missingStatus
     if (isDenied || indicatesOutage(exchange)) return this.#recordFailure()
     if (exchange.kind !== 'found') return undefined
-    this.#budget.recordServed()
-    const bytes = await readStart(exchange.response.body, POM_BYTES_MAX + 1)
-    if (bytes.length > POM_BYTES_MAX) return undefined
+    this.#budgetOf(path).recordServed()
+    if (Number(exchange.response.headers['content-length']) > FILE_BYTES_MAX) {
+      exchange.response.discard()
+      return undefined
+    }
+    const bytes = await readStart(exchange.response.body, FILE_BYTES_MAX + 1)
+    if (bytes.length > FILE_BYTES_MAX) return undefined
     const response = { ...exchange.response, body: streamOf([bytes]), discard: discardNothing }
     return { kind: 'found', response, bytes }
   }
@@ -259,6 +284,21 @@ export class GuessedResponses {
   #recordFailure(): undefined {
     this.#failedAtMs = this.#parts.clock.nowMs()
   }
+}
+
+/** Each kind has its own budget, so that unused or declined jars do not stop the guesses of POMs. */
+function createBudgets() {
+  return {
+    pom: new GuessBudget(POM_CREDIT),
+    module: new GuessBudget(POM_CREDIT),
+    jar: new GuessBudget(JAR_CREDIT),
+  }
+}
+
+function kindOf(path: string): 'pom' | 'module' | 'jar' {
+  const file = path.replace(/\.sha1$/, '')
+  if (file.endsWith('.jar')) return 'jar'
+  return file.endsWith('.module') ? 'module' : 'pom'
 }
 
 function isHeld(exchange: Exchange | undefined): exchange is Held {

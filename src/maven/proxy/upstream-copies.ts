@@ -106,17 +106,17 @@ export class UpstreamCopies {
     }
   }
 
-  /** Guesses a POM, unless it is being fetched or known to be missing. See `GuessedResponses`. */
+  /** Guesses a file, unless it is being fetched or known to be missing. See `GuessedResponses`. */
   guess(
     proxy: ProxyRepository,
-    pom: ArtifactPath,
+    file: ArtifactPath,
     isAllowed: () => Promise<boolean>,
   ): Promise<Uint8Array | undefined> {
     // A fetch may end, or begin, while `isAllowed` looks for the record.
-    const needsRequest = () => this.#needsRequest(proxy, pom)
+    const needsRequest = () => this.#needsRequest(proxy, file)
     const isWanted = async () => needsRequest() && (await isAllowed()) && needsRequest()
     const headers = viaHeader(proxy, this.#parts.serverId)
-    return this.upstreamOf(proxy).guesses.guess(encodePath(pom.path), headers, isWanted)
+    return this.upstreamOf(proxy).guesses.guess(encodePath(file.path), headers, isWanted)
   }
 
   /** Waits for a fetch in progress, and returns its file if that can be read while it arrives. */

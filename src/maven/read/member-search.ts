@@ -76,6 +76,12 @@ export class MemberSearch {
     return first
   }
 
+  /** Finds the file in the members that the location index names. Undefined proves nothing. */
+  async findLikely(repository: Repository, layout: FilePath): Promise<SearchResult> {
+    const likely = await this.#likelyMembers(membersOf(repository), layout)
+    return likely.ok ? this.#findFirst(likely.value, likely.value, layout) : likely
+  }
+
   async #findFirst(
     members: readonly Member[],
     likely: readonly Member[],

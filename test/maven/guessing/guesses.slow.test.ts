@@ -3,41 +3,10 @@ import { createPrincipal } from '../../../src/slice/index.ts'
 import { DENIED_GROUP, openGroup, PRIVATE_GROUP } from '../model-based/upstreams/group.ts'
 import { LATENCY_MS } from '../model-based/upstreams/network.ts'
 import { filePath } from '../model-based/upstreams/stand-ins.ts'
+import { many, open } from './fixture.ts'
 import { dependsOn, excluding, imports, manages, movedTo, parent } from './pom-parts.ts'
 
 const MINUTE_MS = 60_000
-
-/** A group whose last member has published these POMs, by artifactId, in the groupId `g`. */
-async function open(poms, { members = ['central'], settings = {} } = {}) {
-  const server = members.at(-1)
-  const group = await openGroup(['r', ...members], { [server]: settings })
-  const { network, clock, run } = group
-  for (const [name, body] of Object.entries(poms)) {
-    group.standIns.publish(server, `g:${name}`, '1', { body })
-  }
-  const take = (requests) =>
-    requests
-      .splice(0)
-      .map(({ path }) => path.replace(/.*\/|-1\.pom/g, ''))
-      .sort()
-  return {
-    ...group,
-    /** Requests a POM as a build does, and lets the guesses finish. */
-    async build(name, principal?) {
-      const response = await run(group.pom(`g:${name}`, '1', 'public', principal))
-      await run(clock.sleep(1_500))
-      return response
-    },
-    guessed: () => take(network.guesses),
-    requested: () => take(network.requests),
-    failGuesses: (reply) =>
-      network.faults.set(server, (_, isGuess) => (isGuess ? reply : undefined)),
-    status: async () =>
-      (await group.core().proxies.status()).value.find((it) => it.name === server),
-  }
-}
-
-const many = (prefix, length) => Array.from({ length }, (_, at) => `g:${prefix}${at}`)
 
 /** Three independent libraries, each with a dependency. */
 const PAIRS = { a: dependsOn('g:b'), b: '', c: dependsOn('g:d'), d: '', e: dependsOn('g:f'), f: '' }

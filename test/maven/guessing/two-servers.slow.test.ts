@@ -65,7 +65,9 @@ describe('two servers', { shuffle: false }, () => {
     expect(await get(head, 'g:b')).toBe(200)
     expect(requestsFor('g:b')).toMatchObject([GUESS])
     expect(requestsFor('g:unwanted')).toEqual([])
-    expect(await run(head, 'repo status')).toContain('central: builds used 1 of 2 prefetched POMs.')
+    expect(await run(head, 'repo status')).toContain(
+      'central: builds used 1 of 2 prefetched files.',
+    )
     const headers = { authorization: `Bearer ${head.token}` }
     const metrics = await (await fetch(`${head.url}/metrics`, { headers })).text()
     expect(metrics).toContain('aether_remote_guesses_total{repository="central"} 2')
@@ -85,6 +87,19 @@ describe('two servers', { shuffle: false }, () => {
     expect(await get(branch, 'g:unused')).toBe(200)
     expect(await guessesOf(branch)).toEqual({ sent: 2, used: 1 })
   })
+
+  test.each(['Apache-Maven/3.10.3', 'Gradle/9.0'])(
+    '%s causes a guess of the jar',
+    async (agent) => {
+      const library = `g:${agent.split('/')[0]}`
+      publish(library)
+      await get(head, library, { headers: { 'user-agent': agent } })
+      const jar = { ...GUESS, path: filePath(library, '1', '.jar') }
+      await expect
+        .poll(() => central.requests.find(({ path }) => path === jar.path))
+        .toMatchObject(jar)
+    },
+  )
 
   test('the header gets neither a jar nor a blocked POM', async () => {
     central.answer(filePath('g:b', '1', '.jar'), file(`PK\x05\x06${'\0'.repeat(18)}`))

@@ -27,12 +27,12 @@ export async function startEmptyProxy() {
   return { upstream, admin }
 }
 
-/** Lists the upstream requests for files that Maven's log does not show, except guessed POMs. */
+/** Lists the upstream requests for files that Maven's log does not show, except guesses. */
 export function unrequestedFiles(upstream: Upstream, log: string): string[] {
   const downloads = log.matchAll(/Downloading from \S+ \S+\/repository\/public\/(\S+)/g)
   const requested = new Set(downloads.map(([, path]) => path))
   const fetched = upstream.requests
-    .filter(({ path, headers }) => !(headers['aether-guess'] && /\.pom(?:\.sha1)?$/.test(path)))
+    .filter(({ headers }) => !headers['aether-guess'])
     .map(({ path }) => path.replace(/\.sha1$/, ''))
   return fetched.filter((path) => !requested.has(path))
 }

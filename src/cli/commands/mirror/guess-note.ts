@@ -7,11 +7,11 @@ const PAUSES = {
   unused: 'because builds used too few of them',
 }
 
-/** Returns a line on the POMs that a proxy has requested ahead of builds, if there are any. */
+/** Returns a line on the files that a proxy has requested ahead of builds, if there are any. */
 export function guessNote({ name, guesses }: UpstreamSummary): readonly string[] {
   const { sent = 0, used = 0, pause } = guesses ?? {}
   // A failure that no guess has met is shown among the upstream's errors.
   if (sent === 0 && pause !== 'rate-limit') return []
   const paused = pause === undefined ? '' : ` Prefetching is paused ${PAUSES[pause]}.`
-  return [plain(`${name}: builds used ${used} of ${sent} prefetched POMs.${paused}`)]
+  return [plain(`${name}: builds used ${used} of ${sent} prefetched files.${paused}`)]
 }

@@ -64,7 +64,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
             ...(guesses?.sent
               ? [
                   {
-                    label: 'Prefetched POMs',
+                    label: 'Prefetched files',
                     value: showNumber(guesses.sent),
                     note: `${showNumber(guesses.used)} used`,
                   },

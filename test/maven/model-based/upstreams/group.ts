@@ -79,14 +79,14 @@ export async function openGroup(members = SERVERS, changes = {}, hosting = {}) {
     },
 
     /** Resolves with the server that has published the POM, or the kind of the refusal. */
-    async pom(library, version, from = 'public', principal = READER) {
+    async pom(library, version, from = 'public', principal = READER, tool = undefined) {
       const { reader, repositories, blobs, guesser } = core
       const layout = parseLayout(filePath(library, version))
       const repository = repositories.find(from).value
       const opened = await reader.open(repository, layout, { principal, isDownload: true })
       if (!opened.ok) return opened.error.kind
       const file = opened.value
-      guesser.follow({ principal, repository }, layout, file)
+      guesser.follow({ principal, repository, tool }, layout, file)
       const body =
         file.kind === 'arriving'
           ? file.body.read({ start: 0, end: file.sizeBytes })

@@ -67,12 +67,13 @@ export async function runBuilds(seed: number, prefetch: 'on' | 'off') {
     const wanted = [root]
     for (let count = 0; count < pomCount && wanted.length > 0; count++) {
       const library = wanted.shift()
-      const server = await run(group.pom(library, '1', from))
+      const server = await run(group.pom(library, '1', from, undefined, 'maven'))
       responses.push(`${from} ${library} ${server}`)
       const pom = published.find((it) => it.server === server && it.library === library)
       wanted.push(...(pom?.names ?? []))
       await clock.advance(pauseMs)
     }
+    responses.push(`${from} ${root} jar ${await run(group.has(root, '1', '.jar', from))}`)
   }
   await run(clock.sleep(2_000))
   const events = platform.events.map(({ action, target }) => ({ action, target }))
@@ -84,9 +85,10 @@ export async function runBuilds(seed: number, prefetch: 'on' | 'off') {
   }
 }
 
-/** Reports whether the rules allow the name, and a POM that this server was asked for names it. */
+/** Reports whether the rules allow the name, and a POM that this server was asked for has it. */
 function mayBeGuessed({ server, path }, published, requests): boolean {
-  const library = LIBRARIES.find((it) => path.replace(/\.sha1$/, '') === filePath(it, '1'))
+  const pomPath = path.replace(/\.(?:pom|jar)(?:\.sha1)?$/, '.pom')
+  const library = LIBRARIES.find((it) => pomPath === filePath(it, '1'))
   if (NEVER_REQUESTED.includes(library)) return false
   if (library === DENIED && server === 'central') return false
   if (library === EXCLUSIVE && server !== 'vendor') return false
@@ -95,14 +97,16 @@ function mayBeGuessed({ server, path }, published, requests): boolean {
   return published.some(
     (it) =>
       it.server === server &&
-      it.names.includes(library) &&
+      (path.includes('.jar') ? it.library === library : it.names.includes(library)) &&
       earlier.includes(filePath(it.library, '1')),
   )
 }
 
 /** Returns the records, directories, cached 404s and claims, without their times. */
 async function stateOf({ repositories, store, tree, proxies, claims }) {
-  const layouts = LIBRARIES.map((library) => parseLayout(filePath(library, '1')))
+  const layouts = LIBRARIES.flatMap((library) =>
+    ['.pom', '.jar'].map((ending) => parseLayout(filePath(library, '1', ending))),
+  )
   const state = {}
   for (const proxy of repositories.proxies()) {
     state[proxy.name] = await Array.fromAsync(walkDirectories(tree, proxy.name, ''))
