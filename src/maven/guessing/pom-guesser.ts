@@ -47,10 +47,12 @@ export class PomGuesser {
     if (!isFetched || !isReleasePom(layout) || this.#isClosed) return
     const proxy = proxiesOf(repository).find(({ name }) => name === file.repository)
     if (proxy === undefined || !allowsGuesses(proxy)) return
-    const { copies, log } = this.#parts
+    const { copies, log, sleep } = this.#parts
     if (copies.upstreamOf(proxy).guesses.pause !== undefined) return
-    this.#walkOf({ principal, repository: repository.name, proxy, tool })
-      ?.follow(layout.coordinates)
+    const walk = this.#walkOf({ principal, repository: repository.name, proxy, tool })
+    // The build's response goes first.
+    sleep(0)
+      .then(() => walk?.follow(layout.coordinates))
       .catch((cause) => {
         if (this.#isClosed) return
         const fields = { repository: proxy.name, path: layout.path, reason: errorMessage(cause) }

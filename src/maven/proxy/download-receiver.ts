@@ -263,7 +263,11 @@ export class DownloadReceiver {
     }
 
     body?.markStored(content.sums)
-    if (incoming.layout.kind !== 'metadata') this.#offerInline(download, content)
+    if (incoming.layout.kind !== 'metadata' && content.source.kind === 'inline') {
+      this.#offerInline(download, content)
+      // The clients' responses go first, so that a build continues while the record is written.
+      await this.#parts.sleep(0)
+    }
     const { etag, 'last-modified': lastModified } = headers
     const { proxy, redirectedTo } = incoming
     const { url, standsInFor } = proxy

@@ -24,7 +24,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
   const sleep = async (ms: number) => {
     // Nobody is slow unless a test says so: these times never end.
     if (NEVER_REACHED.has(ms)) return new Promise<void>(() => {})
-    sleptMs.push(ms)
+    if (ms > 0) sleptMs.push(ms)
     parts.pass(ms / 60_000)
   }
   const start = (changed: RepositorySettings = {}) =>
