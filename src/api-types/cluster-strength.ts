@@ -165,8 +165,9 @@ export function describeMemberUnreadiness(
 }
 
 /** Returns text such as `caching on a cannot reach b at b.example:18080`. */
-export function describeFailingLink({ service, from, to, address, through }: Link): string {
+export function describeFailingLink(link: Link, cause = ''): string {
+  const { service, from, to, address, through } = link
   const source = service === undefined ? from : `${service} on ${from}`
   const detour = through === undefined ? '' : `, so its traffic goes through ${through}`
-  return `${source} cannot reach ${to} at ${address}${detour}`
+  return `${source} cannot reach ${to} at ${address}${cause && ` (${cause})`}${detour}`
 }

@@ -24,7 +24,7 @@ export function failingLinks(links: readonly Link[]): LinkFault[] {
     .filter(({ state }) => state === 'failing')
     .map((link) => {
       const { from, address, failure, effect } = link
-      const summary = `${describeFailingLink(link)} (${failure})`
+      const summary = describeFailingLink(link, failure)
       return {
         summary: effect === undefined ? summary : `${summary}: ${effect}`,
         next: `check that the host of ${from} can connect to ${address}, and that large packets get through (MTU)`,

@@ -3,6 +3,8 @@ import { createServer } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import { CONSENSUS_CHANNEL, frameCounts } from '../../../src/cluster/wire/index.ts'
+import { Outgoing } from '../../../src/cluster/wire/outgoing.tcp.ts'
+import { createDial } from '../../../src/cluster/wire/socket.tcp.ts'
 import { SECRET, TestNode, tlsOf } from './fixture.ts'
 import { Middleman } from './middleman.ts'
 
@@ -90,6 +92,42 @@ test('a relay connects to no node that it does not reach, and its refusal is not
   expect(a.log.filter((entry) => entry.includes('refuses'))).toEqual([])
   c.transport.setPeers([a.peer(), direct])
   await a.sees('+b')
+})
+
+/** Asks `relay` for a tunnel in the name of `hello`. `closed` resolves when its socket closes. */
+function requestTunnel(relay: TestNode, hello, node: string, secret = SECRET) {
+  const dialed = createDial(undefined)(relay.address)
+  const closed = once(dialed.socket, 'close').catch(() => {})
+  const { promise: isGranted, resolve } = Promise.withResolvers()
+  new Outgoing(dialed, {
+    transport: { hello: () => hello, counts: frameCounts(), requiresTls: () => true },
+    secret,
+    to: relay.id,
+    sought: () => undefined,
+    purpose: { kind: 'relay', node },
+    onResponse: (connection, _, { admit }) => {
+      resolve(admit)
+      if (admit) connection.release().resume()
+    },
+    onEnd: () => resolve(false),
+  })
+  return { isGranted, closed }
+}
+
+test('a relay connects only members, by their ids, and each pair once', async () => {
+  const { a, b, c, direct, rule, connect } = await withCutLink()
+  rule.relays = []
+  connect()
+  await Promise.all([c.sees('+a'), c.sees('+b')])
+  for (const node of ['a', 'c', 'unknown', direct.address]) {
+    expect(await requestTunnel(c, a.says, node).isGranted).toBe(false)
+  }
+  expect(await requestTunnel(c, { ...a.says, node: 'stranger' }, b.id).isGranted).toBe(false)
+  expect(await requestTunnel(c, a.says, b.id, ROTATED.secret).isGranted).toBe(false)
+  const first = requestTunnel(c, a.says, b.id)
+  expect(await first.isGranted).toBe(true)
+  expect(await requestTunnel(c, a.says, b.id).isGranted).toBe(true)
+  await first.closed
 })
 
 test('the far end still decides whom it admits', async () => {
