@@ -50,6 +50,13 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await rows(page, 'Background jobs', 'chunk-repair', 'now').waitFor()
   await checkPage(page, 'cluster-three')
 
+  arena.proxy.setBoth('n1', 'n2', { kind: 'cut' })
+  await arena.untilTunnels('n1', 2)
+  await page.getByText(/n2 cannot reach n1 .* through n3/).waitFor()
+  await checkPage(page, 'cluster-cut')
+  arena.proxy.heal()
+  await see(page, 'healthy')
+
   await arena.node('n3').kill()
   await rows(page, 'Nodes', 'n3', 'down').waitFor()
   await see(page, 'Not at full strength: n3 is down')

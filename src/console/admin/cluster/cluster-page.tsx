@@ -1,5 +1,5 @@
 import type { ClusterStatus, getCluster } from '../../../api-types/cluster.ts'
-import { describeWeakness } from '../../../api-types/cluster-strength.ts'
+import { describeFailingLink, describeWeakness } from '../../../api-types/cluster-strength.ts'
 import {
   describeCauses,
   describeConflicts,
@@ -50,6 +50,11 @@ export function ClusterPage() {
                 {cause}
               </Notice>
             ))}
+            {describeDetours(status).map((detour) => (
+              <Notice key={detour} tone="warning">
+                {detour}.
+              </Notice>
+            ))}
             {describeStalls(status).map((stalls) => (
               <Notice key={stalls} tone="warning">
                 {stalls}; {STALL_ADVICE}.
@@ -62,6 +67,14 @@ export function ClusterPage() {
       </Loaded>
     </Page>
   )
+}
+
+/** Describes the links that a third node relays, except one that `HealthNotice` already names. */
+function describeDetours(status: ClusterStatus): string[] {
+  return (status.links ?? [])
+    .filter(({ through }) => through !== undefined)
+    .map((link) => describeFailingLink(link))
+    .filter((detour) => detour !== describeWeakness(status))
 }
 
 function Health({ status }: { readonly status: ClusterStatus }) {

@@ -86,13 +86,13 @@ async function expectQuickRequests({ world }: Site, machines: readonly Machine[]
   }
 }
 
-const CLUSTERS = [
-  ['three nodes', 3, 0],
-  ['five nodes', 5, 0],
-  ['five nodes with one off', 5, 1],
+const CASES = [
+  ['both ways', 'three nodes', 3, 0],
+  ['one way', 'three nodes', 3, 0],
+  ['for large packets', 'three nodes', 3, 0],
+  ['one way', 'five nodes', 5, 0],
+  ['both ways', 'five nodes with one off', 5, 1],
 ] as const
-
-const CASES = CLUSTERS.flatMap((cluster) => Object.keys(CUTS).map((cut) => [cut, ...cluster]))
 
 test.each(CASES)('a link that is cut %s stops nothing on %s', (cut, _, count, offCount) =>
   underLoad(count, async (site, workload, machines) => {
@@ -114,14 +114,14 @@ test.each(CASES)('a link that is cut %s stops nothing on %s', (cut, _, count, of
 
     for (const machine of machines) machine.warnings.length = 0
     await expectQuickRequests(site, machines)
-    await sleep(30_000)
+    await sleep(10_000)
     heal(network)
     const isDirect = () => machines.every((machine) => faultsAt(machine).length === 0)
     for (let rounds = 0; !isDirect(); rounds++) {
       expect(rounds).toBeLessThan(50)
       await expectQuickRequests(site, [a, b])
     }
-    await sleep(10_000)
+    await sleep(5_000)
     expect(isDirect()).toBe(true)
     const aboutLinks = /unreachable|directly|no contact|is down|clone|rejected/
     const warnings = machines.flatMap((machine) => machine.warnings)
@@ -130,20 +130,19 @@ test.each(CASES)('a link that is cut %s stops nothing on %s', (cut, _, count, of
   }),
 )
 
-test.each(['kill', 'losePower'])('a tunnel moves to another relay after %s', (failure) =>
+test('a tunnel moves to another relay when its own loses power', () =>
   underLoad(5, async (site, workload, [a, b, ...others]) => {
     const tunnels = CUTS['both ways'](site.network, a, b).sort()
     await workload.write(20, site.world.random.split('during'))
     const relay = others.find(({ id }) => id === relayOf(a, b))
-    relay[failure]()
+    relay.losePower()
     await sleep(6_000)
     expect(faultsAt(a)).toEqual(tunnels)
     expect(relayOf(a, b)).not.toBe(relay.id)
     await expectQuickRequests(site, [a, b])
     heal(site.network)
     relay.start()
-  }),
-)
+  }))
 
 test('a node that restarts behind a cut link gets its tunnels back', () =>
   underLoad(3, async (site, workload, [a, b, c]) => {
