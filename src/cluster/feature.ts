@@ -16,7 +16,7 @@ export const FEATURES = {
   'stopping-host': 14,
   /** The peer request `recent-files`, and the hold in a file's record. */
   'take-back': 14,
-  /** The `Purpose` in a handshake, and `tunnels` in the vitals. */
+  /** The `Purpose` in a handshake, `CLOSE_CHANNEL`, and `tunnels` in the vitals. */
   tunnels: 14,
   /** The entry with a closed stage's modules. Ungated: older nodes never read it. */
   'stage-modules': 14,

@@ -222,9 +222,9 @@ export class PeerLinks {
     this.review()
   }
 
-  #disconnected(peer: NodeId, reason: string | undefined): void {
+  #disconnected(peer: NodeId, reason: string): void {
     this.network.disconnected(peer)
-    if (reason !== undefined) this.#unreachable(peer, reason)
+    this.#unreachable(peer, reason)
   }
 
   #unreachable(peer: NodeId, reason: string, attempt?: FailedAttempt): void {

@@ -19,6 +19,7 @@ import {
   type Address,
   type Admission,
   type Channel,
+  CLOSE_CHANNEL,
   type Hello,
   type RefusalReason,
   SLOW_PEER_FACTOR,
@@ -85,7 +86,9 @@ export class Acceptor {
 
   tick(): void {
     const { limits, transport } = this.#options
-    for (const { connection, hello } of this.#claims.holders) {
+    for (const inbound of this.#claims.holders) {
+      const { connection, hello } = inbound
+      this.#closeIfForbidden(inbound)
       // Allow no extra time while a second connection of the node is waiting. Otherwise its wait
       // would expire first, and it would be rejected as a clone.
       const getsExtraTime = transport.isSlow?.(hello.node) && !this.#claims.isContested(hello.node)
@@ -196,6 +199,7 @@ export class Acceptor {
       onMessage: (channel, payload) => {
         if (inbound === undefined) return
         if (inbound.purpose?.kind === 'probe') this.#answerProbe(inbound, channel)
+        else if (channel === CLOSE_CHANNEL) connection.end('the direct link has healed')
         else transport.onMessage(inbound.hello.node, channel, payload)
       },
       onDropped: (fault) => this.#countError(key, fault),
@@ -236,7 +240,9 @@ export class Acceptor {
 
   /** Opens the connection, unless it has to wait for another connection of its peer. */
   #claim(inbound: Inbound): void {
-    const { hello, purpose, key } = inbound
+    const { connection, hello, purpose, key } = inbound
+    this.#closeIfForbidden(inbound)
+    if (connection.hasEnded) return
     const holder = this.#claims.add(hello.node, inbound)
     if (holder !== undefined) {
       // Probe the existing connection. A rebooted machine responds with a TCP reset, which closes
@@ -249,6 +255,13 @@ export class Acceptor {
     this.#options.transport.onAccepted?.(hello.node, purpose?.node)
     // A tunnelled connection reveals neither the peer's IP address, nor that the direct link works.
     if (purpose === undefined) this.#options.onAdmitted(hello, inbound.host)
+  }
+
+  /** Closes a tunnel that this node could not answer. Its dialer may be unable to know that. */
+  #closeIfForbidden({ connection, hello, purpose, key }: Inbound): void {
+    if (purpose === undefined || this.#options.transport.relaysFor?.(hello.node)) return
+    this.#settle(key)
+    connection.end('there must be no tunnel between the two nodes')
   }
 
   #open(inbound: Inbound): void {

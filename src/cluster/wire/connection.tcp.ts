@@ -15,10 +15,10 @@ import { TLS_FIRST_BYTE } from './tls-offer.ts'
 import { type Channel, SLOW_PEER_FACTOR } from './transport.ts'
 
 /**
- * Why a connection ended. `closed` means that its socket closed without an error, `timeout` that
- * the handshake took too long, and `healed` that its tunnel is no longer needed.
+ * Why a connection ended. `closed` means that its socket closed without an error, and `timeout`
+ * that the handshake took too long.
  */
-export type EndCause = 'closed' | 'timeout' | 'healed' | 'other'
+export type EndCause = 'closed' | 'timeout' | 'other'
 
 /**
  * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a

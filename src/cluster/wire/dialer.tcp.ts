@@ -13,6 +13,7 @@ import {
   type Address,
   type Admission,
   type Channel,
+  CLOSE_CHANNEL,
   CONSENSUS_CHANNEL,
   type FailedAttempt,
   type Hello,
@@ -42,6 +43,11 @@ export class Dialer {
   /** The relays to try before the next direct attempt. */
   #relays: readonly NodeId[] = []
   readonly #detour = new Detour()
+  /**
+   * Whether a direct connection is replacing the tunnel. Meanwhile the peer counts as connected, and
+   * messages wait in the outbox, so that none is lost.
+   */
+  #isReturning = false
   /** Defined while a probe is running. */
   #cancelProbe: (() => void) | undefined
   #outbox: SendQueue
@@ -69,7 +75,7 @@ export class Dialer {
   }
 
   get isUnencrypted(): boolean {
-    return this.isConnected && !this.#outgoing?.isEncrypted
+    return this.isConnected && !this.#isReturning && !this.#outgoing?.isEncrypted
   }
 
   /** The relay of the connection, if that is up and tunnelled. */
@@ -112,7 +118,7 @@ export class Dialer {
   }
 
   #retryNow(address: string): void {
-    if (this.#isStopped) return
+    if (this.#isStopped || this.isConnected) return
     // Restart a pending attempt, because TCP backs off its retries while a peer is offline.
     if (this.#connection?.isConnecting) this.#connection.end('the peer is back online')
     if (this.#connection !== undefined) return
@@ -146,7 +152,7 @@ export class Dialer {
   tick(): void {
     this.#detour.tick()
     this.#connection?.tick(this.#isSlow)
-    if (this.relay !== undefined) this.#watchTunnel(this.relay)
+    if (this.relay !== undefined && !this.#isReturning) this.#watchTunnel(this.relay)
   }
 
   get #isSlow(): boolean {
@@ -257,11 +263,17 @@ export class Dialer {
       connection.end(`this node rejected it: ${reason}`)
       return
     }
+    if (this.#isReturning && hello.incarnation !== this.#incarnation) {
+      connection.end('its data directory was replaced')
+      return
+    }
     clearTimeout(this.#handshakeTimer)
+    this.#isReturning = false
     this.#incarnation = hello.incarnation
     this.#failures = 0
     if (this.#relay !== undefined) this.#detour.recordTunnel()
     transport.onConnected(this.#peer.id)
+    this.#drain()
   }
 
   /** Runs the admission check. It is async so that an exception becomes a rejection. */
@@ -271,6 +283,11 @@ export class Dialer {
 
   /** `isSecretUnanswered` says that the peer has not responded to this node's proof. */
   #ended(reason: string, cause: EndCause, isSecretUnanswered: boolean): void {
+    if (this.#isReturning && this.#relay !== undefined && !this.#isStopped) {
+      this.#relays = []
+      this.#dial()
+      return
+    }
     const wasConnected = this.isConnected
     const outgoing = this.#outgoing
     // If the current secret got no response, the next attempt tries the previous secret.
@@ -279,23 +296,21 @@ export class Dialer {
     clearTimeout(this.#handshakeTimer)
     this.#cancelProbe?.()
     this.#cancelProbe = undefined
+    this.#isReturning = false
     this.#outgoing = undefined
     this.#incarnation = undefined
     this.#outbox = new SendQueue(this.#options.limits)
-    if (wasConnected) this.#disconnected(reason, cause)
+    if (wasConnected) this.#disconnected(reason)
     else if (this.#usesPreviousSecret) this.#retrySoon()
     else if (this.#relay !== undefined) this.#tunnelFailed()
     else if (outgoing) this.#failed(reason + outgoing.hint(cause), outgoing.failureKind(cause))
   }
 
-  #disconnected(reason: string, cause: EndCause): void {
-    const hasHealed = cause === 'healed'
-    const wasTunnelled = this.#relay !== undefined
-    const isCut = wasTunnelled ? !hasHealed : !this.#isSlow && this.#detour.recordLoss()
+  #disconnected(reason: string): void {
+    const isCut = this.#relay !== undefined || (!this.#isSlow && this.#detour.recordLoss())
     this.#relays = isCut ? this.#listRelays() : []
-    if (hasHealed) this.#retrySoon()
-    else this.#retryLater()
-    this.#options.transport.onDisconnected(this.#peer.id, hasHealed ? undefined : reason)
+    this.#retryLater()
+    this.#options.transport.onDisconnected(this.#peer.id, reason)
   }
 
   /** Tries the next route. Nothing is reported, since a relay's failure says nothing of the peer. */
@@ -349,8 +364,10 @@ export class Dialer {
   #probed(hasSucceeded: boolean): void {
     this.#cancelProbe = undefined
     if (!hasSucceeded) this.#address = this.#nextAddress()
-    // The tunnel closes first, because the peer takes two live connections for a clone.
-    if (this.#detour.recordProbe(hasSucceeded)) this.#connection?.end('healed', 'healed')
+    if (!this.#detour.recordProbe(hasSucceeded)) return
+    // The peer closes the tunnel first, because it takes two live connections for a clone.
+    this.#isReturning = true
+    this.#connection?.sendFrame([{ channel: CLOSE_CHANNEL, payload: new Uint8Array(0) }])
   }
 
   /**
@@ -385,7 +402,7 @@ export class Dialer {
   #drain(): void {
     clearImmediate(this.#drainImmediate)
     this.#drainImmediate = undefined
-    const connection = this.#connection
+    const connection = this.#isReturning ? undefined : this.#connection
     while (connection !== undefined && !connection.isFull) {
       const messages = this.#outbox.take(SHARED_BYTES_MAX)
       if (messages.length === 0) break

@@ -12,10 +12,11 @@ import {
 } from './transport.ts'
 
 /**
- * A bounded queue of outgoing messages, with three priority lanes. Consensus and heartbeats go
- * first, then replication and map calls, then bulk data. Each lane has its own limit.
+ * A bounded queue of outgoing messages, with priority lanes. Disk clocks go first, then consensus
+ * and heartbeats, then replication and map calls, then bulk data. Each lane has its own limit.
  */
 export class SendQueue {
+  readonly #clocks: Lane
   readonly #consensus: Lane
   readonly #map: Lane
   readonly #bulk: Lane
@@ -23,6 +24,7 @@ export class SendQueue {
   readonly #blockedLanes = new Set<Lane>()
 
   constructor(limits: QueueLimits) {
+    this.#clocks = new Lane(limits.consensusQueueBytes)
     this.#consensus = new Lane(limits.consensusQueueBytes)
     this.#map = new Lane(limits.mapQueueBytes)
     this.#bulk = new Lane(limits.bulkQueueBytes)
@@ -43,7 +45,7 @@ export class SendQueue {
   take(bytesMax: number): readonly Message[] {
     const taken: Message[] = []
     let bytes = 0
-    for (const lane of [this.#consensus, this.#map, this.#bulk]) {
+    for (const lane of [this.#clocks, this.#consensus, this.#map, this.#bulk]) {
       for (let head = lane.head; head !== undefined; head = lane.head) {
         bytes += costOf(head)
         if (bytes > bytesMax && taken.length > 0) return taken
@@ -67,8 +69,9 @@ export class SendQueue {
 
   #laneOf(channel: Channel): Lane {
     switch (channel) {
-      case CONSENSUS_CHANNEL:
       case DISK_CLOCK_CHANNEL:
+        return this.#clocks
+      case CONSENSUS_CHANNEL:
       case HEARTBEAT_CHANNEL:
       case READ_LEASE_CHANNEL:
         return this.#consensus

@@ -77,20 +77,17 @@ export type TransportOptions = {
   isSlow?(peer: NodeId): boolean
   /**
    * Returns the members that may relay a tunnel to `peer`. Returns undefined if there must be no
-   * tunnel, which also closes an open one.
+   * tunnel in either direction, which also closes an open one.
    */
   relaysFor?(peer: NodeId): readonly NodeId[] | undefined
   /** Called before the first payload of each incoming connection, with its relay if it has one. */
   onAccepted?(peer: NodeId, relay: NodeId | undefined): void
   /** Delivers a payload. The receiver owns `payload`, a view that keeps its whole buffer alive. */
   onMessage(from: NodeId, channel: Channel, payload: Uint8Array): void
-  /** Called when `send` can reach `peer`. */
+  /** Called when `send` can reach `peer`, and again when a direct connection replaces a tunnel. */
   onConnected(peer: NodeId): void
-  /**
-   * Called when `send` stops reaching `peer`. `reason` is text for the operator. It is undefined if
-   * a tunnel is given up for the healed direct link.
-   */
-  onDisconnected(peer: NodeId, reason: string | undefined): void
+  /** Called when `send` stops reaching `peer`. `reason` is text for the operator. */
+  onDisconnected(peer: NodeId, reason: string): void
   /**
    * Called for each failed attempt to connect directly to `peer`. The transport retries, through a
    * relay or at another address if there is one.
@@ -235,6 +232,8 @@ export const FORMATION_CHANNEL: Channel = 20
 export const DISK_CLOCK_CHANNEL: Channel = 21
 /** Renewals of read leases, and withdrawals. */
 export const READ_LEASE_CHANNEL: Channel = 22
+/** The last message in a tunnel whose link has healed. The receiver closes the connection. */
+export const CLOSE_CHANNEL: Channel = 23
 
 /** Minimum secret length. A shorter secret could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

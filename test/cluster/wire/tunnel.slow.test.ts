@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import { CONSENSUS_CHANNEL, frameCounts } from '../../../src/cluster/wire/index.ts'
@@ -25,10 +26,10 @@ async function started(id: string, overrides = {}): Promise<TestNode> {
 /** Three nodes. `a` dials `b` through a middleman that refuses it until `heal`, and may ask `c`. */
 async function withCutLink(overrides = { a: {}, b: {}, c: {} }) {
   const accepted: string[] = []
-  const rule = { relays: ['c'] }
+  const rule = { relays: ['c'], relaysAtB: [] }
   const a = await started('a', { relaysFor: () => rule.relays, ...overrides.a })
   const onAccepted = (peer, relay) => accepted.push(`${peer} ${relay ?? 'direct'}`)
-  const b = await started('b', { onAccepted, ...overrides.b })
+  const b = await started('b', { onAccepted, relaysFor: () => rule.relaysAtB, ...overrides.b })
   const c = await started('c', overrides.c)
   const firewall = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
   await once(firewall, 'listening')
@@ -74,12 +75,18 @@ test.each([
 
   const before = a.log.length
   heal()
-  await a.sees('+b', before)
+  const sent: string[] = []
+  while (!a.log.includes('+b', before)) {
+    expect(a.say(b, `word ${sent.length}`)).toBe(true)
+    sent.push(`a: word ${sent.length}`)
+    await sleep(2)
+  }
   expect(a.transport.relayTo(b.id)).toBeUndefined()
   a.say(b, 'directly')
   await b.sees('a: directly')
+  expect(b.log.filter((entry) => entry.startsWith('a: word'))).toEqual(sent)
   expect(accepted.filter((entry) => entry.startsWith('a'))).toEqual(['a c', 'a direct'])
-  expect(a.log.filter((entry) => entry === '-c' || entry.includes('refuses'))).toEqual([])
+  expect(a.log.filter((entry) => entry.startsWith('-') || entry.includes('refuses'))).toEqual([])
   if (overrides.a !== ROTATED) expect([b.counts, c.counts]).toEqual([frameCounts(), frameCounts()])
 })
 
@@ -139,6 +146,7 @@ test('the far end still decides whom it admits', async () => {
 
 test.each([
   ['its dialer may have none', ({ rule }) => Object.assign(rule, { relays: undefined })],
+  ['its far end may have none', ({ rule }) => Object.assign(rule, { relaysAtB: undefined })],
   ['the relay no longer knows the dialer', ({ c, direct }) => c.transport.setPeers([direct])],
 ])('a tunnel closes when %s', async (_, change) => {
   const scene = await withCutLink()

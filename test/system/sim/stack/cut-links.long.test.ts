@@ -157,7 +157,7 @@ test('a node that restarts behind a cut link gets its tunnels back', () =>
     heal(site.network)
   }))
 
-test('a node that is left with a minority of direct links is down, and has no tunnel', () =>
+test('a node that is left with a minority of direct links is not ready, and has no tunnel', () =>
   underLoad(5, async (site, workload, [a, b, c, d, e]) => {
     const { network } = site
     CUTS['both ways'](network, a, b)
@@ -168,7 +168,7 @@ test('a node that is left with a minority of direct links is down, and has no tu
     dead.losePower()
     await sleep(10_000)
     expect([a.isReady, relayOf(a, b), relayOf(a, c)]).toEqual([false, undefined, undefined])
-    expect(site.statusAt(b).members.find(({ id }) => id === a.id).state).toBe('down')
+    expect(b.ask((cluster) => cluster.network.isConnected(a.id))).toBe(false)
     heal(network)
     dead.start()
   }))
