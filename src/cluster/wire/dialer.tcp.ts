@@ -1,9 +1,9 @@
-import { isIP } from 'node:net'
 import { backOffMs } from '../../base/back-off.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { formatAddress, parseAddress } from './address.ts'
+import { parseAddress } from './address.ts'
 import type { Connection, EndCause } from './connection.tcp.ts'
 import { Detour } from './detour.ts'
+import { KnownAddresses } from './known-addresses.tcp.ts'
 import { Outgoing } from './outgoing.tcp.ts'
 import { probe } from './probe.tcp.ts'
 import { SendQueue } from './send-queue.ts'
@@ -33,10 +33,7 @@ export class Dialer {
   #peer: Peer
   /** The address of the current direct connection, or of the next attempt or probe. */
   #address: string
-  /** The address that the peer advertised when it last dialed this node. */
-  #advertisedAddress: string | undefined
-  /** The peer's source IP with its advertised port. Set only if it advertised a host name. */
-  #observedAddress: string | undefined
+  readonly #addresses = new KnownAddresses()
   #outgoing: Outgoing | undefined
   /** The relay of the current or last attempt; undefined if that is direct. */
   #relay: NodeId | undefined
@@ -110,10 +107,7 @@ export class Dialer {
    * unless a connection to the peer is already open.
    */
   peerDialedIn(address: string, host: string): void {
-    const advertised = parseAddress(address)
-    const isHostName = advertised !== undefined && isIP(advertised.host) === 0
-    this.#advertisedAddress = address
-    this.#observedAddress = isHostName ? formatAddress({ host, port: advertised.port }) : undefined
+    this.#addresses.learn(address, host)
     this.#retryNow(address)
   }
 
@@ -323,7 +317,7 @@ export class Dialer {
   #failed(reason: string, kind: FailedAttempt['kind']): void {
     if (this.#isStopped) return
     const address = this.#address
-    this.#address = this.#nextAddress()
+    this.#address = this.#addresses.next(this.#peer, this.#address)
     this.#relays = this.#listRelays()
     if (this.#relays.length > 0) this.#retrySoon()
     else this.#retryLater()
@@ -363,25 +357,11 @@ export class Dialer {
 
   #probed(hasSucceeded: boolean): void {
     this.#cancelProbe = undefined
-    if (!hasSucceeded) this.#address = this.#nextAddress()
+    if (!hasSucceeded) this.#address = this.#addresses.next(this.#peer, this.#address)
     if (!this.#detour.recordProbe(hasSucceeded)) return
     // The peer closes the tunnel first, because it takes two live connections for a clone.
     this.#isReturning = true
     this.#connection?.sendFrame([{ channel: CLOSE_CHANNEL, payload: new Uint8Array(0) }])
-  }
-
-  /**
-   * Returns the next address to try, cycling through all known addresses of the peer. If all
-   * members have moved, they must find each other before they can commit their new addresses.
-   * Trying a wrong address is safe, because the other side must prove its identity. The observed IP
-   * address helps because DNS caches keep an old or negative result for 30 seconds or more.
-   */
-  #nextAddress(): string {
-    const { address, otherAddress } = this.#peer
-    const candidates = [address, otherAddress, this.#advertisedAddress, this.#observedAddress]
-    const addresses = [...new Set(candidates.filter((candidate) => candidate !== undefined))]
-    const nextIndex = addresses.indexOf(this.#address) + 1
-    return addresses[nextIndex] ?? address
   }
 
   #retrySoon(): void {
