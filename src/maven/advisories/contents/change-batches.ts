@@ -6,8 +6,11 @@ export type ChangeBatchParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Time for which a change waits for others. The search index reports a build's modules faster. */
+/** Time for which a batch waits for its next change. The search index reports a backlog faster. */
 const GATHER_MS = 1_000
+
+/** Limit on those waits, so that a steady trickle of changes is handled too. */
+const WAITS_MAX = 5
 
 /** Changes in a batch. A lookup reads every bucket twice, which is then half a read per change. */
 const BATCH_CHANGES_MAX = 64
@@ -48,7 +51,10 @@ export class ChangeBatches {
   }
 
   async #flushLater(batch: readonly UpdateRequest[]): Promise<void> {
-    await this.#parts.sleep(GATHER_MS)
+    for (let waits = 0, length = 0; waits < WAITS_MAX && batch.length > length; waits++) {
+      length = batch.length
+      await this.#parts.sleep(GATHER_MS)
+    }
     if (this.#waiting === batch) await this.flush()
   }
 }

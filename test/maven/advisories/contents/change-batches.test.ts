@@ -19,17 +19,32 @@ function openBatches(handled = async () => {}) {
 test('changes that arrive one after the other are handled together', async () => {
   const { batches, add, sizes, timers } = openBatches()
   for (let at = 0; at < 10; at++) await add()
-  expect(sizes).toEqual([])
   timers[0]()
+  await setImmediate()
+  expect(sizes).toEqual([])
+  timers[1]()
   await expect.poll(() => batches.isEmpty).toBe(true)
   expect(sizes).toEqual([10])
+})
+
+test('a steady trickle of changes is handled after five waits', async () => {
+  const { add, sizes, timers } = openBatches()
+  await add()
+  for (let at = 0; at < 5; at++) {
+    await add()
+    timers[at]()
+    await setImmediate()
+  }
+  expect(sizes).toEqual([6])
 })
 
 test('a full batch starts at once, and its timer does not cut the next batch short', async () => {
   const { add, sizes, timers } = openBatches()
   for (let at = 0; at < 70; at++) await add()
-  timers[0]()
-  await setImmediate()
+  for (const at of [0, 2]) {
+    timers[at]()
+    await setImmediate()
+  }
   expect(sizes).toEqual([64])
 })
 
