@@ -253,6 +253,10 @@ export const ArtifactSource = z.object({
       url: z.optional(z.string()),
     }),
   ),
+  /** An unfinished stage that has the version. Requires `withErrors`. */
+  stage: z.optional(z.string()),
+  /** Whether the caller may not read the artifact in some members of the repository. */
+  hasHiddenMembers: z.optional(z.boolean()),
   /**
    * The proxies that are queried for the artifact's missing files. `spared` lists the skipped
    * proxies.

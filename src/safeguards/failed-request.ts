@@ -39,7 +39,11 @@ export type Subject = {
   readonly path?: string | undefined
 }
 
-export type FailedRequest = BuildFailure & Subject
+export type FailedRequest = BuildFailure &
+  Subject & {
+    /** Whether the artifact has the groupId and version of the project that needs it. */
+    readonly isSibling?: boolean
+  }
 
 export type DeniedSender = {
   /** A cluster token's name, `user:<name>` or `trust:<rule>`. */

@@ -75,18 +75,26 @@ export function reasonsFor(facts: WhyFacts): readonly Reason[] {
 }
 
 function versionReasons(facts: WhyFacts): readonly Reason[] {
-  const { source, files } = facts
-  const { blocked, refused, found, errors = [] } = source
+  const { source, files, request } = facts
+  const { blocked, refused, found, stage, errors = [] } = source
   const reasons: Reason[] = blocked ? [blockReason(blocked)] : []
   if (refused !== undefined) reasons.push({ kind: 'refused', text: refused })
   // A version that was deleted several times is restored from its latest deletion.
   const deletions = facts.deletions.slice(0, 1).map(deletionReason)
+  if (stage !== undefined) {
+    reasons.push({
+      kind: 'elsewhere',
+      text: `It is in stage ${stage}, which is not published yet.`,
+    })
+  }
   if (found === undefined) reasons.push(...deletions, ...elsewhereReasons(source, files))
   else if (reasons.length === 0) reasons.push(...fileReasons(facts))
   const isDeletedOrElsewhere = reasons.some(
     ({ kind }) => kind === 'deleted' || kind === 'elsewhere',
   )
-  const failures = errors.map(({ repository, timeMs, reason }): Reason => {
+  // An outage never causes a 404, or a 403 for a version that is stored.
+  const mayBeOutage = request.status !== 404 && !(found && request.status === 403)
+  const failures = (mayBeOutage ? errors : []).map(({ repository, timeMs, reason }): Reason => {
     const text = `${repository} failed on ${showUtc(timeMs)}: ${reason}`
     return { kind: 'failed', repository, text }
   })
@@ -94,7 +102,13 @@ function versionReasons(facts: WhyFacts): readonly Reason[] {
   // be restored.
   const isHosted = found !== undefined && found.url === undefined
   const needsUpstream = !isHosted && !isDeletedOrElsewhere
-  return [...reasons, originReason(source), ...failures, ...skipReasons(source, needsUpstream)]
+  const guess = reasons.length === 0 && failures.length === 0 ? guessWhyMissing(facts) : ''
+  return [
+    ...reasons,
+    originReason(source, guess),
+    ...failures,
+    ...skipReasons(source, needsUpstream),
+  ]
 }
 
 /** Explains why a build found no version in a range, or no version at all. */
@@ -122,7 +136,8 @@ function rangeReasons(facts: WhyFacts): readonly Reason[] {
     versions.length === 0
       ? `no version of ${name}`
       : `${name} ${listVersions(versions)}, but no usable version in ${range}`
-  const text = `${source.through} has ${stock}; ${describeUpstreams(source)}.`
+  const guess = causes.length + versions.length === 0 ? guessWhyMissing(facts) : ''
+  const text = `${source.through} has ${stock}; ${describeUpstreams(source)}.${guess}`
   return [...causes, { kind: 'missing', text }, ...skipReasons(source, causes.length === 0)]
 }
 
@@ -176,10 +191,22 @@ function describeUpstreams({ asked }: ArtifactSource): string {
   return `builds will try to get it from ${asked.join(' or ')}`
 }
 
-function originReason(source: ArtifactSource): Reason {
+/** Returns a sentence with a likely reason for a missing version, or else an empty string. */
+function guessWhyMissing({ source, request }: WhyFacts): string {
+  if (request.isSibling) {
+    return ' It is probably a module of the same build: add -am, or install it first.'
+  }
+  const marker = request.artifactId.endsWith('.gradle.plugin')
+    ? " This is the plugin's marker. Check the id and version, and that the marker was published."
+    : ''
+  if (!source.hasHiddenMembers) return marker
+  return `${marker} You may read only a part of ${source.through}. If it is in the rest, ask an administrator for a grant.`
+}
+
+function originReason(source: ArtifactSource, guess: string): Reason {
   const { artifact, through, found } = source
   if (found === undefined) {
-    const text = `${artifact} is not in ${through}; ${describeUpstreams(source)}.`
+    const text = `${artifact} is not in ${through}; ${describeUpstreams(source)}.${guess}`
     return { kind: 'missing', text }
   }
   const { repository, publisher, timeMs, url } = found

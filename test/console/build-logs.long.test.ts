@@ -44,7 +44,8 @@ const CAUSES = {
   'parent-deleted': /admin deleted com.acme:acme-parent:1/,
   revoked: /token was revoked/,
   'snapshot-in-releases': /answered 400: .*accepts release versions only/,
-  unknown: /the cause is not known here/,
+  unknown: /the cause is not known here|does not compile/,
+  'unknown-repository': /maven-public does not exist, or you|no repository .maven-public/,
   'unseen-range': /The server has com.acme:money 1.0, but .* token is not valid/,
   'upstream-down': /answered 503/,
   'wrong-path': /The server has com.acme:sdk:1.0, but the log shows no request to it/,
@@ -54,7 +55,13 @@ function knownLogs() {
   const logs = buildLogs(admin.url)
   const { name, text } = logs.find(({ name }) => name === 'maven-3.10-range_revoked.txt')
   const errorsAlone = { name, cause: 'unseen-range', text: text.replace(/^(?!\[ERROR).*\n/gm, '') }
-  return [...logs, errorsAlone].filter(({ cause }) => cause in CAUSES)
+  const denied = logs.find(({ cause }) => cause === 'denied-token')
+  const misspelt = {
+    ...denied,
+    cause: 'unknown-repository',
+    text: denied.text.replaceAll('/public', '/maven-public'),
+  }
+  return [...logs, errorsAlone, misspelt].filter(({ cause }) => cause in CAUSES)
 }
 
 test('the page names the cause first, and lists tokens only if nothing else explains it', async () => {

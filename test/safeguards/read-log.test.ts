@@ -93,6 +93,18 @@ test.each([
   expect(explainWithoutArtifact(log)).toContain(`not known here. The build says: “${error}”`)
 })
 
+test('a missing class is traced to a warning, as a guess', () => {
+  const log = '[WARNING] The POM for a:b:jar:1 is missing\n[ERROR] A.java: package b does not exist'
+  expect(explainWithoutArtifact(readBuildLog(log))).toMatch(/may follow from .*a:b:jar:1/)
+})
+
+test("a request has the server's whole detail, and knows a module of its own build", () => {
+  const answer = 'status=403, title=No, detail=It denied access (401). Check the password., ]'
+  const log = `${GOAL}: Could not transfer artifact com.shop:core:pom:2 from/to a (${PUBLIC}): ${answer}`
+  const quote = 'No. It denied access (401). Check the password'
+  expect(readBuildLog(log).requests).toMatchObject([{ quote, isSibling: true }])
+})
+
 test('an artifactId may begin with a digit', () => {
   const { requests } = readBuildLog('[ERROR] Could not find artifact com.acme:3d:jar:1')
   expect(requests).toMatchObject([{ artifactId: '3d', version: '1' }])
@@ -146,7 +158,7 @@ const EXPLANATIONS = {
   success: /^The build in this log succeeded/,
   'token-needed': /^The build sent no token\./,
   unauthorized: /^The build sent no token, or a token that is not valid/,
-  unknown: /the cause is not known here. The build says: “(.*Compilation f|Unable to find a)/,
+  unknown: /^The code does not compile.*Compilation fail(?!.*POM)|not known here.*Unable to find a/,
   'unknown-prefix': /^Maven knows no plugin with this prefix/,
   'wrong-token': /^The build's token is probably not valid/,
 }

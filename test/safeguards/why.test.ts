@@ -33,3 +33,25 @@ test.each([
   const facts = { source: FOUND, files, deletions: [deletion('g/a/2/a-2.jar')] }
   expect(firstReason({ version: '2', ...request }, facts)).toContain(text)
 })
+
+const PARTIAL = { source: { ...SOURCE, hasHiddenMembers: true } }
+
+test.each([
+  [/^g:a:2 is not in public[^.]*\.$/, {}, {}],
+  [/^g:a:2 is not in public.*ask an administrator for a grant/, {}, PARTIAL],
+  [/^ann deleted g:a:2/, {}, { ...PARTIAL, deletions: [deletion('g:a:2')] }],
+  [/probably a module of the same build/, { isSibling: true }, {}],
+  [/the plugin's marker/, { artifactId: 'g.gradle.plugin' }, {}],
+])('a missing version is explained by %s', (pattern, request, facts) => {
+  expect(firstReason({ version: '2', ...request }, facts)).toMatch(pattern)
+})
+
+test.each([
+  [404, 0],
+  [503, 1],
+])('for status %i, %i outages are named', (status, count) => {
+  const source = { ...SOURCE, errors: [{ repository: 'central', timeMs: 0, reason: 'down' }] }
+  const request = { ...ASKED, version: '2', status }
+  const reasons = reasonsFor({ source, deletions: [], files: [], versions: [], request })
+  expect(reasons.filter(({ kind }) => kind === 'failed')).toHaveLength(count)
+})

@@ -16,9 +16,11 @@ import type { OnStored, RepositoryRegistry } from '../repositories/repository-re
 import { withCentralRules } from './central-rules.ts'
 import { type EvictionParts, type EvictionRequest, evictLeftovers } from './leftover-eviction.ts'
 import { type PreviewParts, type PreviewRequest, previewRepository } from './repository-preview.ts'
+import { findStageWith, type StageSearchParts } from './stage-search.ts'
 
 type BackendParts = EvictionParts &
   PreviewParts &
+  StageSearchParts &
   ConnectionTestParts & {
     readonly sources: ArtifactSources
     readonly proxies: Proxies
@@ -87,6 +89,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
       caller === undefined
         ? sources.explain(repository, artifact)
         : sources.explainTo(caller, repository, artifact),
+    findStageWith: (artifact: string, caller: Principal) => findStageWith(parts, caller, artifact),
     async refresh({ artifact }: { artifact: string }) {
       const artifactDirectory = await sources.expire(artifact)
       return artifactDirectory.ok

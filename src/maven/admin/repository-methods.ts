@@ -106,7 +106,12 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       const shown = found?.url && {
         found: { ...found, url: showUpstreamUrl(found.url, principal) },
       }
-      const source = { ...explained.value, ...shown }
+      const isSearched = withErrors && found === undefined
+      const stage = isSearched
+        ? await parts().backend.findStageWith(explained.value.artifact, principal)
+        : undefined
+      if (stage?.ok === false) return withNextStep(stage)
+      const source = { ...explained.value, ...shown, stage: stage?.value }
       if (!withErrors || source.asked.length === 0) return ok(source)
       const reports = await parts().context.cluster.upstreamReports()
       const errors = errorsFor(reports, source, principal.may('administer'))

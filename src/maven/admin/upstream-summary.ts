@@ -66,10 +66,13 @@ export function errorsFor(
     failingPath === `${directory}/${METADATA_FILE}` ||
     failingPath?.startsWith(`${directory}/${encodePath(baseVersionOf(version))}/`)
   const upstreams = reports.flatMap(({ remotes }) => Report.safeParse(remotes).data ?? [])
-  return queriedProxies.flatMap((repository) => {
+  const own = queriedProxies.flatMap((repository) => {
     const errors = upstreams.flatMap(({ name, errors }) => (name === repository ? errors : []))
     const [newest] = errors.filter(isRelevant).sort((a, b) => b.timeMs - a.timeMs)
-    if (newest !== undefined) return { repository, ...visibleError(newest, isAdministrator) }
+    return newest === undefined ? [] : { repository, ...visibleError(newest, isAdministrator) }
+  })
+  if (own.length > 0) return own
+  return queriedProxies.flatMap((repository) => {
     const latest = upstreams.find((it) => it.name === repository && it.isFailing)?.errors[0]
     // The caller may not be allowed to see the other file's path.
     const reason = 'that request was for another file. See: aether repo status'

@@ -18,6 +18,7 @@ import {
   type Repositories,
   type Repository,
 } from '../repositories/repository.ts'
+import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
 import { partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
 import type { Origin } from '../store/record.ts'
@@ -55,6 +56,8 @@ export type Source = {
     readonly timeMs: number
     readonly url?: string
   }
+  /** Whether the caller may not read the artifact in some members of the repository. */
+  readonly hasHiddenMembers?: boolean
   /** The proxies that are queried for files of the version that are not stored here. */
   readonly asked: readonly string[]
   /** The proxies that are not queried, each with the reason. */
@@ -73,6 +76,7 @@ export type Deployed = { readonly artifacts: readonly string[]; readonly isCompl
 const DIRECTORIES_MAX = 2_000
 
 const FROM_ELSEWHERE = 'this artifact or its groupId comes from another repository'
+const EXCLUSIVE = 'the groupId is exclusive to another proxy'
 
 /** Reports where artifacts come from, lists the deployed artifacts, and expires cached files. */
 export class ArtifactSources {
@@ -106,7 +110,15 @@ export class ArtifactSources {
     if (!source.ok) return source
     const maySeeBlock = await maySeeBlockOn(this.#parts, caller, layout.value.artifactDirectory)
     if (!maySeeBlock.ok) return maySeeBlock
-    const { found, blocked, asked, spared } = source.value
+    const { found, blocked, asked } = source.value
+    // `exclusive` is a setting, which says nothing about the artifact. Only its proxy is hidden.
+    const isExclusiveElsewhere = (name: string) =>
+      proxiesOf(repository.value).some(
+        (it) => it.name === name && exclusiveElsewhere(it, layout.value),
+      )
+    const spared: Source['spared'] = source.value.spared.map((it) =>
+      isExclusiveElsewhere(it.repository) ? { repository: it.repository, reason: EXCLUSIVE } : it,
+    )
     // A reason with a remedy names other repositories, and reveals that the artifact is there.
     const revealing = spared.filter(({ remedy }) => remedy !== undefined)
     const bySettings = spared.filter(({ remedy }) => remedy === undefined)
@@ -114,7 +126,13 @@ export class ArtifactSources {
       found !== undefined ||
       repositories.hosted().some(({ name }) => mayUseFile(caller, 'read', name, layout.value))
     const revealingNames = revealing.map((each) => each.repository)
-    const visible = { ...source.value, blocked: maySeeBlock.value ? blocked : undefined }
+    const whole = repositories.find(through)
+    const visible = {
+      ...source.value,
+      blocked: maySeeBlock.value ? blocked : undefined,
+      hasHiddenMembers:
+        whole.ok && membersOf(whole.value).length > membersOf(repository.value).length,
+    }
     // A hidden artifact must look like an unknown artifact, for which these proxies are queried.
     if (!maySeeArtifact)
       return ok({ ...visible, asked: [...asked, ...revealingNames], spared: bySettings })

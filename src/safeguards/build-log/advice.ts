@@ -42,7 +42,7 @@ export function explainFromLog(failure: BuildFailure): string | undefined {
   if (fault === 'offline') return `${tool} ran offline, and has not cached this. Run it online.`
   if (fault === 'unreadable') return `${tool} downloaded its metadata, but cannot read it${reason}`
   if (fault === 'login-loop') {
-    return "The build's token is probably not valid: Java reports a repeated 401 as too many redirects. Check the password in the credentials file."
+    return "The build's token is probably not valid: Java reports a repeated 401 as too many redirects."
   }
   if (fault === 'transfer') {
     const advice = /checksum/i.test(reason)
@@ -65,7 +65,7 @@ function explainUnauthorized({ tool, quote = '' }: BuildFailure): string {
   const renewing = `Create a new token${tool ? `, and put it into ${TOKEN_FILES[tool]}` : ''}.`
   if (quote.startsWith('Token needed')) return `The build sent no token. ${sending}`
   if (/^$|^Unauthorized/.test(quote)) {
-    return `The build sent no token, or a token that is not valid. ${sending} If that is right: ${renewing}`
+    return `The build sent no token, or a token that is not valid. ${sending}`
   }
   if (/^Wrong credentials(?!.*(?:variable|get a token))/.test(quote)) {
     return `The build's token was revoked, or was copied wrongly. ${renewing}`
@@ -77,7 +77,8 @@ function explainUnauthorized({ tool, quote = '' }: BuildFailure): string {
 /** Quotes the server's answer to a failed request, unless that is only "not found". */
 export function describeAnswer({ status, quote, isDeploy }: BuildFailure): string | undefined {
   if (status === undefined || status === 404) return undefined
-  if (quote) return `The server answered ${status}: “${quote}”.`
+  const note = quote?.includes('too new') ? ' The proxy has a minimum age for versions.' : ''
+  if (quote) return `The server answered ${status}: “${quote}”.${note}`
   return `The server answered ${status}${(isDeploy && DEPLOY_STATUSES[status]) || ''}.`
 }
 
@@ -87,8 +88,16 @@ export function explainWithoutArtifact({ other, error, pomWarning, hasSucceeded 
   if (hasSucceeded) return 'The build in this log succeeded.'
   if (error === undefined) return undefined
   if (isUnknownPrefix(error)) {
-    return 'Maven knows no plugin with this prefix. Check its spelling, pluginGroups in settings.xml, and that the repository includes a proxy of Maven Central.'
+    return 'Maven knows no plugin with this prefix. Check its spelling, and that the repository has a proxy of Maven Central.'
   }
-  const warning = pomWarning ? ` Earlier it warned: “${pomWarning}”.` : ''
-  return `The log names no failed download or deploy, so the cause is not known here. The build says: “${error}”${warning}`
+  const verdict = /Compilation fail|test failures|failing tests/.test(error)
+    ? 'The code does not compile, or its tests fail. The log names no failed download or deploy.'
+    : 'The log names no failed download or deploy, so the cause is not known here.'
+  const guess = pomWarning ? ` A missing class may follow from the warning “${pomWarning}”.` : ''
+  return `${verdict} The build says: “${error}”${guess}`
+}
+
+/** Explains a 403 from a repository that the user cannot see. The server hides whether it exists. */
+export function describeUnknownRepository(name: string): string {
+  return `${name} does not exist, or you may not use it. Check the URL: builds usually download from /repository/public. If it is right, ask an administrator for a grant.`
 }

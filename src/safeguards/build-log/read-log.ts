@@ -19,13 +19,16 @@ export type BuildLog = {
   readonly other?: BuildFailure | undefined
   /** The build's own words for its first error. */
   readonly error?: string | undefined
-  /** Maven's warning about a POM. The libraries that it lists are missing when Maven compiles. */
+  /** Maven's warning about a POM, if classes are missing that its dependencies may have. */
   readonly pomWarning?: string | undefined
   readonly hasSucceeded: boolean
 }
 
 /** Maximum number of requests explained. Further ones usually have the same causes. */
 const REQUESTS_MAX = 5
+
+const POM_WARNING = /The POM for \S+ is (?:missing|invalid)/
+const MISSING_CLASS = /package \S+ does not exist|class file for|NoClassDef/
 
 /** Reads a whole log or a part of it, a URL, or coordinates. */
 export function readBuildLog(pasted: string): BuildLog {
@@ -35,13 +38,16 @@ export function readBuildLog(pasted: string): BuildLog {
   const mentions = (errors ?? [log]).flatMap((error) => readMentions(error, tool))
   if (mentions.length === 0 && errors === undefined) mentions.push(readFragment(log, tool))
   const warnings = tool === 'Maven' ? readMentions(log, tool).filter(isUnreadVersionList) : []
+  const projects = (log.match(/dependencies for project \S+/g) ?? []).map(readCoordinates)
   const byArtifact = Map.groupBy(mentions, nameOf)
   const requests = [...byArtifact].flatMap(([name, own]) => {
     const { failure, subject } = mostTelling(own)
     const warning = isDecisive(failure) ? undefined : warnings.find((it) => nameOf(it) === name)
-    return subject
-      ? { ...(warning?.failure ?? failure), isDeploy: failure.isDeploy, ...subject }
-      : []
+    if (subject === undefined) return []
+    const isSibling = projects.some(
+      (it) => it?.groupId === subject.groupId && it.version === subject.version,
+    )
+    return { ...(warning?.failure ?? failure), isDeploy: failure.isDeploy, isSibling, ...subject }
   })
   const error = errors && summarize(errors, tool)
   const others = isUnknownPrefix(error) ? warnings : byArtifact.get(undefined)
@@ -51,7 +57,7 @@ export function readBuildLog(pasted: string): BuildLog {
       ?.map(({ failure }) => failure)
       .find((it) => isDecisive(it) && (it.repository || it.isDeploy)),
     error,
-    pomWarning: /The POM for \S+ is (?:missing|invalid)/.exec(log)?.[0],
+    pomWarning: MISSING_CLASS.test(log) ? POM_WARNING.exec(log)?.[0] : undefined,
     hasSucceeded: errors?.length === 0,
   }
 }

@@ -63,7 +63,7 @@ const STATUS = /(?:status(?: code)?|return code is|response code)(?::? |=)([45]\
 
 /** Matches the title and the detail of the server's answer, in each tool's format. */
 const ANSWER =
-  /(?:title=('?)|from server: |reason ?phrase: ?|status(?::| code) \d+:? (?!from))(.+?)(?:, detail=\1(.+?))?(?:, (?:instance=|\])| \(\d+\)|; Response| ->|$)/im
+  /(?:title=('?)|from server: |reason ?phrase: ?|status(?::| code) \d+:? (?!from))(.+?)(?:, detail=\1(.+?)(?:, instance=|, \]|$)| \(\d+\)|; Response| ->|$)/im
 
 /** Matches Maven's or sbt's reason for a failure without a status. */
 const FAULT_REASON = /(?:\): |Caught )(.+?)(?: ->| while downloading| and '| @ |$)/m

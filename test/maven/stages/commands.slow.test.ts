@@ -183,6 +183,17 @@ test('an empty stage is not published, and a dropped one is gone', async () => {
   expect((await stage('ci', 'show', 'nonsense')).stderr).toContain('There is no stage nonsense')
 })
 
+test('why names the open stage of a version to those who may read it', async () => {
+  const { id } = await staged({ 'com.acme.early:a:1': {} })
+  const why = (by) =>
+    aether(['why', 'com.acme.early:a:1'], {
+      env: { AETHER_SERVER: node.server.url, AETHER_TOKEN: tokens[by] },
+    })
+  const { stdout } = await why('stranger')
+  expect(stdout).toMatch(new RegExp(`^It is in stage ${id}`))
+  expect(JSON.stringify(await why('tester'))).not.toContain(id)
+})
+
 test('a stage names the blocked libraries that its modules need', async () => {
   const library = { 'com.acme.held:lib:1': { dependencies: ['org.held:deep:1'] } }
   await deploy('admin', `${node.server.url}/repository/releases`, library)

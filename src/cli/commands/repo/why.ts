@@ -9,7 +9,11 @@ import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { formatGa } from '../../../maven/index.ts'
-import { explainFromLog, explainWithoutArtifact } from '../../../safeguards/build-log/advice.ts'
+import {
+  describeUnknownRepository,
+  explainFromLog,
+  explainWithoutArtifact,
+} from '../../../safeguards/build-log/advice.ts'
 import { readBuildLog } from '../../../safeguards/build-log/read-log.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import {
@@ -54,7 +58,12 @@ async function explain(request: FailedRequest, session: Session): CommandOutcome
   const repository = session.repository ?? request.repository ?? 'public'
   const input = { artifact: explainedName(request), repository, withErrors: true }
   const source = await callRepository(server, explainArtifact, input)
-  if (!source.ok) return source
+  if (!source.ok) {
+    const mayNotExist = source.error.statusCode === 403 && repository !== 'public'
+    return mayNotExist
+      ? err({ ...source.error, next: describeUnknownRepository(repository) })
+      : source
+  }
   const traces = await findTraces(request, repository, server)
   const lines = reasonsFor({ ...traces, source: source.value, request }).map(formatReason)
   return ok({ data: source.value, text: lines.map(plain).join('\n') })

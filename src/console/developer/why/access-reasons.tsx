@@ -1,19 +1,43 @@
 /** Explains a failed request in terms of the user's permissions and their tokens' scopes. */
 
+import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
 import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
+import { describeUnknownRepository } from '../../../safeguards/build-log/advice.ts'
 import type { BuildFailure, FailedRequest } from '../../../safeguards/failed-request.ts'
 import { describePermission, type Permission } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
-import { ProblemNotice } from '../../components/feedback.tsx'
+import { Loaded, ProblemNotice } from '../../components/feedback.tsx'
+import { useRepositories } from '../repositories.tsx'
 import { DeniedSenderReasons } from './denied-sender.tsx'
 import { DeployFailure } from './deploy-failure.tsx'
 
 type Props = { readonly request: FailedRequest }
+
+/** Shows `children` only if the user can see the repository, which a 403 does not prove to exist. */
+export function IfRepositoryKnown({
+  name,
+  children,
+}: {
+  readonly name: string
+  readonly children: ComponentChildren
+}) {
+  return (
+    <Loaded from={useRepositories()}>
+      {(all) =>
+        all.some((it) => it.name === name) ? (
+          children
+        ) : (
+          <strong>{describeUnknownRepository(name)}</strong>
+        )
+      }
+    </Loaded>
+  )
+}
 
 export function AccessReasons({ request }: Props) {
   if (request.denied !== undefined) {
@@ -65,18 +89,6 @@ function ReadAccess({ request: { groupId, artifactId } }: Props) {
   return (
     <strong>
       {name} has no permission to read {groupId}. Ask an administrator for a grant.
-    </strong>
-  )
-}
-
-/** Warns that a missing file may only be hidden from the user. */
-export function PartialAccess({ request: { groupId, artifactId } }: Props) {
-  const { name, may } = useSession()
-  if (may('read', { groupId, artifactId })) return null
-  return (
-    <strong>
-      {name} may read {groupId} only in some repositories. If it was deployed to another, ask an
-      administrator for a grant.
     </strong>
   )
 }

@@ -48,7 +48,7 @@ function Remedy({ reason, versionHref, ...restoreProps }: RemedyProps) {
     case 'deleted':
       return <RestoreButton deletion={reason.deletion} {...restoreProps} />
     case 'blocked':
-      return <PageButton href="/blocks" text="Open Blocks" />
+      return isAdministrator ? <PageButton href="/blocks" text="Open Blocks" /> : null
     case 'failed':
       if (!isAdministrator) return null
       return (

@@ -10,7 +10,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
-import { AccessReasons, LimitedTokens, LogReason, PartialAccess } from './access-reasons.tsx'
+import { AccessReasons, IfRepositoryKnown, LimitedTokens, LogReason } from './access-reasons.tsx'
 import { DownloadCheck } from './download-check.tsx'
 import { type Explanation, loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
@@ -30,7 +30,7 @@ type WhyProps = ChangeProps & {
 }
 
 export function WhyCard({ request, onChange, children }: WhyProps) {
-  const { groupId, artifactId, version, isDeploy } = request
+  const { groupId, artifactId, version, isDeploy, repository = 'public' } = request
   const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
   const logReason = explainFromLog(request)
   const hasDownloadReasons = mayRead && !isDeploy && !logReason && !request.denied
@@ -46,7 +46,6 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
   const coordinates = [groupId, artifactId, version ?? request.range].filter(Boolean).join(':')
   const renderExplanation = ({ reasons, reachesUpstream, nearby }: Explanation) => (
     <>
-      {reasons[0]?.kind === 'missing' && <PartialAccess request={request} />}
       <ReasonList
         reasons={reasons}
         versionHref={artifactHref(request, version)}
@@ -77,6 +76,20 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
       )}
     </>
   )
+  const serverReasons = (
+    <>
+      <AccessReasons request={request} />
+      {hasDownloadReasons && (
+        <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
+      )}
+    </>
+  )
+  const checkedReasons =
+    request.status === 403 && repository !== 'public' ? (
+      <IfRepositoryKnown name={repository}>{serverReasons}</IfRepositoryKnown>
+    ) : (
+      serverReasons
+    )
   return (
     <>
       <Card title={`Why ${isDeploy ? 'a deploy' : 'a download'} fails`}>
@@ -85,14 +98,7 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
             <code>{coordinates}</code>
           </p>
           <OtherHostNotice host={request.host} />
-          {logReason ? (
-            <LogReason failure={request} text={logReason} />
-          ) : (
-            <AccessReasons request={request} />
-          )}
-          {hasDownloadReasons && (
-            <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
-          )}
+          {logReason ? <LogReason failure={request} text={logReason} /> : checkedReasons}
         </div>
       </Card>
       {isDeleted === false && children}
