@@ -37,6 +37,7 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
     write: false,
     metafile: true,
     format: 'esm',
+    charset: 'utf8',
     target: BROWSERS,
     alias: {
       // Browsers have their own tables of encodings.
