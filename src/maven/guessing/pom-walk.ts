@@ -129,7 +129,7 @@ export class PomWalk {
     await Promise.all(plugins.map((each) => this.#visit(each, { levels: 0, exclusions: [] })))
   }
 
-  /** A build requests its jars only when it has all POMs, and needs nearly all of them. */
+  /** A build requests its jars only when it has all POMs, and needs most of them. */
   async #guessJar(gav: Gav, bytes: Uint8Array | undefined): Promise<void> {
     const pom = await this.#poms.declaredOf(gav, bytes)
     if (pom === undefined || pom.relocation !== undefined) return
