@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import { concat } from '../../../base/bytes.ts'
 import type { BlobReference } from '../../../base/ids.ts'
@@ -142,7 +142,10 @@ async function storeBlob(
   }
 }
 
-async function* hashInto(hash: Hash, body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* hashInto(
+  hash: ReturnType<typeof createHash>,
+  body: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   for await (const piece of body) {
     hash.update(piece)
     yield piece
