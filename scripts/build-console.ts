@@ -46,9 +46,11 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
       'dot-properties': 'dot-properties/lib/parse.js',
     },
     plugins: [withoutUnusedSuffixList],
-    // Repeated from tsconfig.json, which esbuild ignores when Aether is installed in node_modules.
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
+    // Calls of `h` are shorter than those of the automatic runtime, which tsconfig.json selects.
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    jsxFactory: 'h',
+    jsxFragment: 'Fragment',
+    inject: ['preact'],
   })
   const brotli = isDevelopment ? { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } } : {}
   const gzip = { level: isDevelopment ? 1 : 9 }
