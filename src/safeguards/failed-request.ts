@@ -43,6 +43,8 @@ export type FailedRequest = BuildFailure &
   Subject & {
     /** Whether the artifact has the groupId and version of the project that needs it. */
     readonly isSibling?: boolean
+    /** The first POM that the build could not read, which may be what needs the artifact. */
+    readonly neededBy?: string | undefined
   }
 
 export type DeniedSender = {

@@ -7,6 +7,7 @@ import type { ArtifactDetails, BrowseEntry } from '../api-types/catalog.ts'
 import type { Infer } from '../api-types/endpoint.ts'
 import type { listTrash } from '../api-types/lifecycle.ts'
 import type { ArtifactSource } from '../api-types/repositories.ts'
+import { nearest } from '../base/nearest.ts'
 import { formatUtcMinute } from '../base/timestamp.ts'
 import { rangeOf } from '../maven/dependencies/index.ts'
 import { formatGa, readLayout } from '../maven/model/index.ts'
@@ -23,6 +24,8 @@ export type WhyFacts = {
   readonly files: readonly Pick<BrowseEntry, 'repositories' | 'path'>[]
   /** The artifact's stored versions, highest first. Needed only for a request without a version. */
   readonly versions: ArtifactDetails['versions']
+  /** Entries of the groupId's directory. Needed only if `files` is empty. */
+  readonly neighbours: readonly Pick<BrowseEntry, 'name'>[]
   readonly request: FailedRequest
 }
 
@@ -101,7 +104,7 @@ function versionReasons(facts: WhyFacts): readonly Reason[] {
   // Do not suggest an upstream for a version that is hosted here, is in another repository, or can
   // be restored.
   const isHosted = found !== undefined && found.url === undefined
-  const needsUpstream = !isHosted && !isDeletedOrElsewhere
+  const needsUpstream = !isHosted && !isDeletedOrElsewhere && !guessOwnMistake(facts)
   const guess = reasons.length === 0 && failures.length === 0 ? guessWhyMissing(facts) : ''
   return [
     ...reasons,
@@ -138,7 +141,11 @@ function rangeReasons(facts: WhyFacts): readonly Reason[] {
       : `${name} ${listVersions(versions)}, but no usable version in ${range}`
   const guess = causes.length + versions.length === 0 ? guessWhyMissing(facts) : ''
   const text = `${source.through} has ${stock}; ${describeUpstreams(source)}.${guess}`
-  return [...causes, { kind: 'missing', text }, ...skipReasons(source, causes.length === 0)]
+  return [
+    ...causes,
+    { kind: 'missing', text },
+    ...skipReasons(source, causes.length === 0 && !guessOwnMistake(facts)),
+  ]
 }
 
 function listVersions(versions: WhyFacts['versions']): string {
@@ -191,16 +198,29 @@ function describeUpstreams({ asked }: ArtifactSource): string {
   return `builds will try to get it from ${asked.join(' or ')}`
 }
 
-/** Returns a sentence with a likely reason for a missing version, or else an empty string. */
-function guessWhyMissing({ source, request }: WhyFacts): string {
-  if (request.isSibling) {
-    return ' It is probably a module of the same build: add -am, or install it first.'
+/** Returns sentences with likely reasons for a missing version, or else an empty string. */
+function guessWhyMissing(facts: WhyFacts): string {
+  const { source, request } = facts
+  const mayBeOnSkipped = request.status === 404 && source.asked[0] && source.spared[0]
+  const guesses = [
+    guessOwnMistake(facts) ??
+      (mayBeOnSkipped && 'It may be only on an upstream that is not queried.'),
+    source.hasHiddenMembers &&
+      `You may read only a part of ${source.through}. If it is in the rest, ask an administrator for a grant.`,
+  ]
+  return guesses.map((guess) => (guess ? ` ${guess}` : '')).join('')
+}
+
+/** Guesses a mistake in the build. Remedies that open a name to upstreams would then do harm. */
+function guessOwnMistake({ request, neighbours }: WhyFacts): string | undefined {
+  const { artifactId, isSibling } = request
+  if (isSibling) return 'It is probably a module of the same build: add -am, or install it first.'
+  if (artifactId.endsWith('.gradle.plugin')) {
+    return "This is the plugin's marker. Check the id and version, and that the marker was published."
   }
-  const marker = request.artifactId.endsWith('.gradle.plugin')
-    ? " This is the plugin's marker. Check the id and version, and that the marker was published."
-    : ''
-  if (!source.hasHiddenMembers) return marker
-  return `${marker} You may read only a part of ${source.through}. If it is in the rest, ask an administrator for a grant.`
+  const names = neighbours.map(({ name }) => name)
+  const similar = names.includes(artifactId) ? undefined : nearest(artifactId, names)
+  return similar && `Check the name: did you mean ${similar}?`
 }
 
 function originReason(source: ArtifactSource, guess: string): Reason {
@@ -223,7 +243,9 @@ function fileReasons({ source, files, deletions, request }: WhyFacts): readonly 
   const isComplete = files.length > 0 && files.length < FILES_MAX
   if (wanted !== undefined && isComplete && !stored.has(wanted)) {
     const lack = found?.url === undefined ? 'has no' : 'has no cached'
-    const need = wanted === 'pom' ? ' Gradle and sbt need a POM.' : ''
+    const isPomOnly = wanted === 'jar' && stored.size === 1 && stored.has('pom')
+    const typeAdvice = isPomOnly ? ' If it is a parent or BOM, declare it with the type pom.' : ''
+    const need = wanted === 'pom' ? ' Gradle and sbt need a POM.' : typeAdvice
     const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.${need}`
     const deleted = deletions.filter(({ name }) => fileKindOf(name) === wanted).slice(0, 1)
     return [...deleted.map(deletionReason), { kind: 'missing', text }]
@@ -247,6 +269,10 @@ function elsewhereReasons(source: ArtifactSource, files: WhyFacts['files']): rea
   if (others.length === 0) return []
   const text = `It is in ${others.join(' and ')}, which builds do not reach through ${through}.`
   return [{ kind: 'elsewhere', text }]
+}
+
+export function groupDirectoryOf({ groupId }: FailedRequest): string {
+  return groupId.replaceAll('.', '/')
 }
 
 /** Returns the path of the requested version's directory, or else of the artifact's. */

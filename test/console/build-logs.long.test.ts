@@ -44,7 +44,8 @@ const CAUSES = {
   'parent-deleted': /admin deleted com.acme:acme-parent:1/,
   revoked: /token was revoked/,
   'snapshot-in-releases': /answered 400: .*accepts release versions only/,
-  unknown: /the cause is not known here|does not compile/,
+  unknown: /The cause is in the build/,
+  typo: /is not in public.*did you mean sdk\?/,
   'unknown-repository': /maven-public does not exist, or you|no repository .maven-public/,
   'unseen-range': /The server has com.acme:money 1.0, but .* token is not valid/,
   'upstream-down': /answered 503/,
@@ -61,7 +62,8 @@ function knownLogs() {
     cause: 'unknown-repository',
     text: denied.text.replaceAll('/public', '/maven-public'),
   }
-  return [...logs, errorsAlone, misspelt].filter(({ cause }) => cause in CAUSES)
+  const typo = { name: 'typo', cause: 'typo', text: 'com.acme:sdx:1.0' }
+  return [...logs, errorsAlone, misspelt, typo].filter(({ cause }) => cause in CAUSES)
 }
 
 test('the page names the cause first, and lists tokens only if nothing else explains it', async () => {

@@ -93,6 +93,23 @@ test.each([
   expect(explainWithoutArtifact(log)).toContain(`not known here. The build says: “${error}”`)
 })
 
+test.each([
+  [`${GOAL}\n[ERROR] Could not resolve version conflict among [a]`, 'dependencyManagement'],
+  ["What went wrong:\n> Dependency verification failed for 'x'", 'Check the file before'],
+  ["What went wrong:\nExecution failed for task ':lint'.\n> Exit 1", 'not in the repository'],
+  ['[ERROR] Failed to execute goal a:enforcer:1:enforce: Banned', 'not in the repository'],
+  ['[ERROR] Failed to execute goal a:b:1:go: cannot download x', 'not known here'],
+])('%s is explained by "%s"', (log, text) => {
+  expect(explainWithoutArtifact(readBuildLog(log))).toContain(text)
+})
+
+test('an unresolved property is traced to the POM that has it', () => {
+  const log = `[ERROR] Failed to read artifact descriptor for g:flat:jar:1: Could not find artifact g:parent:pom:\${revision}`
+  expect(explainFromLog(readBuildLog(log).requests[0])).toMatch(
+    /^g:flat:jar:1 was published with an/,
+  )
+})
+
 test('a missing class is traced to a warning, as a guess', () => {
   const log = '[WARNING] The POM for a:b:jar:1 is missing\n[ERROR] A.java: package b does not exist'
   expect(explainWithoutArtifact(readBuildLog(log))).toMatch(/may follow from .*a:b:jar:1/)
@@ -158,7 +175,8 @@ const EXPLANATIONS = {
   success: /^The build in this log succeeded/,
   'token-needed': /^The build sent no token\./,
   unauthorized: /^The build sent no token, or a token that is not valid/,
-  unknown: /^The code does not compile.*Compilation fail(?!.*POM)|not known here.*Unable to find a/,
+  unknown:
+    /^The code does not compile.*Compilation fail(?!.*POM)|^The cause is in the build.*Unable to find a/,
   'unknown-prefix': /^Maven knows no plugin with this prefix/,
   'wrong-token': /^The build's token is probably not valid/,
 }

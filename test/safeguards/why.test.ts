@@ -7,7 +7,7 @@ const ASKED = { groupId: 'g', artifactId: 'a', status: 404, host: 'h', repositor
 const deletion = (name) => ({ name, by: 'ann', deletedMs: 0 })
 
 function firstReason(request, facts) {
-  const empty = { source: SOURCE, deletions: [], files: [], versions: [] }
+  const empty = { source: SOURCE, deletions: [], files: [], neighbours: [], versions: [] }
   return reasonsFor({ ...empty, ...facts, request: { ...ASKED, ...request } })[0].text
 }
 
@@ -41,6 +41,7 @@ test.each([
   [/^g:a:2 is not in public.*ask an administrator for a grant/, {}, PARTIAL],
   [/^ann deleted g:a:2/, {}, { ...PARTIAL, deletions: [deletion('g:a:2')] }],
   [/probably a module of the same build/, { isSibling: true }, {}],
+  [/only on an upstream that is not/, {}, { source: { ...SOURCE, asked: ['c'], spared: [{}] } }],
   [/the plugin's marker/, { artifactId: 'g.gradle.plugin' }, {}],
 ])('a missing version is explained by %s', (pattern, request, facts) => {
   expect(firstReason({ version: '2', ...request }, facts)).toMatch(pattern)
@@ -52,6 +53,30 @@ test.each([
 ])('for status %i, %i outages are named', (status, count) => {
   const source = { ...SOURCE, errors: [{ repository: 'central', timeMs: 0, reason: 'down' }] }
   const request = { ...ASKED, version: '2', status }
-  const reasons = reasonsFor({ source, deletions: [], files: [], versions: [], request })
+  const reasons = reasonsFor({
+    source,
+    deletions: [],
+    files: [],
+    neighbours: [],
+    versions: [],
+    request,
+  })
   expect(reasons.filter(({ kind }) => kind === 'failed')).toHaveLength(count)
+})
+
+test.each([
+  ['json-util', false],
+  ['driver', true],
+])('beside json-utils, %s gets a remedy that shares the claim: %s', (artifactId, isOffered) => {
+  const source = { ...SOURCE, spared: [{ repository: 'central', remedy: 'claim share' }] }
+  const facts = {
+    source,
+    deletions: [],
+    files: [],
+    neighbours: [{ name: 'json-utils' }],
+    versions: [],
+  }
+  const [first, skipped] = reasonsFor({ ...facts, request: { ...ASKED, artifactId, version: '2' } })
+  expect(first.text.includes('did you mean json-utils?')).toBe(!isOffered)
+  expect(skipped.remedy !== undefined).toBe(isOffered)
 })

@@ -1,6 +1,6 @@
 /** The causes that a log shows by itself, and the advice for the tool that printed it. */
 import { STAGE_PREFIX } from '../../base/stage-marker.ts'
-import type { BuildFailure, BuildTool } from '../failed-request.ts'
+import type { BuildFailure, BuildTool, FailedRequest } from '../failed-request.ts'
 import { isUnknownPrefix } from './errors.ts'
 import type { BuildLog } from './read-log.ts'
 
@@ -31,14 +31,39 @@ const DEPLOY_STATUSES: Readonly<Record<number, string>> = {
   409: ', so the release exists already',
 }
 
+const OWN_FAILURE = 'The cause is in the build, not in the repository.'
+
+/** Errors that name no failed request, but have a known cause. */
+const BUILD_CAUSES = [
+  [
+    /Compilation fail|test failures|failing tests/,
+    `The code does not compile, or its tests fail. ${OWN_FAILURE}`,
+  ],
+  [
+    /version conflict|version constraints/,
+    'Dependencies require different versions. Choose one with dependencyManagement or a constraint.',
+  ],
+  [
+    /verification failed/,
+    "A file is not in Gradle's verification metadata, or differs from it. Check the file before you use --write-verification-metadata.",
+  ],
+  [
+    /variant|capabilit|lock state|Malformed POM|Non-parseable|valid version|insecure prot/,
+    OWN_FAILURE,
+  ],
+] as const
+
 export function retryAdvice(tool: BuildTool | undefined): string {
   return tool ? REFRESHING[tool] : 'Run the build again, Maven with -U.'
 }
 
 /** Returns the cause of a failure, if it does not depend on what the server has. */
-export function explainFromLog(failure: BuildFailure): string | undefined {
+export function explainFromLog(failure: BuildFailure & Partial<FailedRequest>): string | undefined {
   const { tool = 'The build', status, fault, quote, host, repository } = failure
   const reason = quote ? `: “${quote}”.` : '.'
+  if (failure.version?.includes('${')) {
+    return `${failure.neededBy ?? 'A POM'} was published with an unresolved property. Publish it with flatten-maven-plugin.`
+  }
   if (fault === 'offline') return `${tool} ran offline, and has not cached this. Run it online.`
   if (fault === 'unreadable') return `${tool} downloaded its metadata, but cannot read it${reason}`
   if (fault === 'login-loop') {
@@ -83,16 +108,19 @@ export function describeAnswer({ status, quote, isDeploy }: BuildFailure): strin
 }
 
 /** Explains a text that has no failed request for an artifact, or says that it cannot. */
-export function explainWithoutArtifact({ other, error, pomWarning, hasSucceeded }: BuildLog) {
+export function explainWithoutArtifact(log: BuildLog) {
+  const { other, error, pomWarning, isTaskFailure, hasSucceeded } = log
   if (other) return explainFromLog(other) ?? describeAnswer(other)
   if (hasSucceeded) return 'The build in this log succeeded.'
   if (error === undefined) return undefined
   if (isUnknownPrefix(error)) {
     return 'Maven knows no plugin with this prefix. Check its spelling, and that the repository has a proxy of Maven Central.'
   }
-  const verdict = /Compilation fail|test failures|failing tests/.test(error)
-    ? 'The code does not compile, or its tests fail. The log names no failed download or deploy.'
-    : 'The log names no failed download or deploy, so the cause is not known here.'
+  const verdict =
+    BUILD_CAUSES.find(([pattern]) => pattern.test(error))?.[1] ??
+    (isTaskFailure
+      ? OWN_FAILURE
+      : 'The log names no failed download or deploy, so the cause is not known here.')
   const guess = pomWarning ? ` A missing class may follow from the warning “${pomWarning}”.` : ''
   return `${verdict} The build says: “${error}”${guess}`
 }

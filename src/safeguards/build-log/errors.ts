@@ -16,7 +16,7 @@ const BEFORE_LEVEL = /(?=(?<!#)\[(?:info|warn|warning|debug|error|fatal)\]|^(?:E
 const ERROR_LEVEL = /^(?:\[(?:error|fatal)\]|Error: (?!Process completed))/i
 
 /** Matches the lines that only announce an error. */
-const HEADING = /^$|FAILURE|COMPILATION ERROR|Some problems|stack trace is/
+const HEADING = /^$|for project \S+$|FAILURE|COMPILATION ERROR|Some problems|stack trace is/
 
 /** Matches one of Gradle's nested causes. "Required by" also has a `>`, but after one space. */
 export const GRADLE_CAUSE = /(?<=^|\s\s|[\]\dZ|]\s(?=> [A-Z]))> (?!There )(\S.*)/gm
@@ -51,4 +51,11 @@ export function summarize(errors: readonly string[], tool: BuildTool | undefined
 
 export function isUnknownPrefix(error: string | undefined): boolean {
   return error?.includes('No plugin found for prefix') ?? false
+}
+
+/** Reports whether a goal or task failed, and nothing in its error concerns a repository. */
+export function isTaskFailure(errors: readonly string[]): boolean {
+  const text = errors.join('')
+  const mayConcernRepository = /resolv|download|transfer|repositor|deploy|publish/i.test(text)
+  return /execute goal \S+:|failed for task/.test(text) && !mayConcernRepository
 }

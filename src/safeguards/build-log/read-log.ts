@@ -9,7 +9,14 @@ import {
   type FailedRequest,
   parseRequestUrl,
 } from '../failed-request.ts'
-import { findErrors, findTool, isUnknownPrefix, summarize, withoutControlCodes } from './errors.ts'
+import {
+  findErrors,
+  findTool,
+  isTaskFailure,
+  isUnknownPrefix,
+  summarize,
+  withoutControlCodes,
+} from './errors.ts'
 import { type Mention, readCoordinates, readMentions, readOutcome, URLS } from './statements.ts'
 
 export type BuildLog = {
@@ -21,6 +28,7 @@ export type BuildLog = {
   readonly error?: string | undefined
   /** Maven's warning about a POM, if classes are missing that its dependencies may have. */
   readonly pomWarning?: string | undefined
+  readonly isTaskFailure: boolean
   readonly hasSucceeded: boolean
 }
 
@@ -39,6 +47,7 @@ export function readBuildLog(pasted: string): BuildLog {
   if (mentions.length === 0 && errors === undefined) mentions.push(readFragment(log, tool))
   const warnings = tool === 'Maven' ? readMentions(log, tool).filter(isUnreadVersionList) : []
   const projects = (log.match(/dependencies for project \S+/g) ?? []).map(readCoordinates)
+  const neededBy = /(?:descriptor for |parse POM \S+\/)(\S*\w)/.exec(log)?.[1]
   const byArtifact = Map.groupBy(mentions, nameOf)
   const requests = [...byArtifact].flatMap(([name, own]) => {
     const { failure, subject } = mostTelling(own)
@@ -47,7 +56,13 @@ export function readBuildLog(pasted: string): BuildLog {
     const isSibling = projects.some(
       (it) => it?.groupId === subject.groupId && it.version === subject.version,
     )
-    return { ...(warning?.failure ?? failure), isDeploy: failure.isDeploy, isSibling, ...subject }
+    return {
+      ...(warning?.failure ?? failure),
+      isDeploy: failure.isDeploy,
+      isSibling,
+      neededBy,
+      ...subject,
+    }
   })
   const error = errors && summarize(errors, tool)
   const others = isUnknownPrefix(error) ? warnings : byArtifact.get(undefined)
@@ -58,6 +73,7 @@ export function readBuildLog(pasted: string): BuildLog {
       .find((it) => isDecisive(it) && (it.repository || it.isDeploy)),
     error,
     pomWarning: MISSING_CLASS.test(log) ? POM_WARNING.exec(log)?.[0] : undefined,
+    isTaskFailure: isTaskFailure(errors ?? []),
     hasSucceeded: errors?.length === 0,
   }
 }

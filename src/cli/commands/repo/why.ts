@@ -19,6 +19,7 @@ import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import {
   DELETIONS_MAX,
   directoryOf,
+  groupDirectoryOf,
   explainedName,
   FILES_MAX,
   type Reason,
@@ -86,9 +87,10 @@ export async function refresh(artifact: string, { server }: Session): CommandOut
 async function findTraces(request: FailedRequest, repository: string, server: Server) {
   const isVersion = request.version !== undefined
   const artifact = isVersion ? explainedName(request) : formatGa(request)
-  const [trash, listing, details] = await Promise.all([
+  const [trash, listing, group, details] = await Promise.all([
     callRepository(server, listTrash, { target: artifact, limit: DELETIONS_MAX }),
     callRepository(server, browse, { path: directoryOf(request), limit: FILES_MAX }),
+    callRepository(server, browse, { path: groupDirectoryOf(request), limit: FILES_MAX }),
     isVersion
       ? undefined
       : callRepository(server, getArtifact, { artifact, repository, limit: VERSIONS_MAX }),
@@ -96,6 +98,7 @@ async function findTraces(request: FailedRequest, repository: string, server: Se
   return {
     deletions: trash.ok ? trash.value.items : [],
     files: listing.ok ? listing.value.entries : [],
+    neighbours: group.ok ? group.value.entries : [],
     versions: details?.ok ? details.value.versions : [],
   }
 }

@@ -9,6 +9,7 @@ import {
   DELETIONS_MAX,
   type Deletion,
   directoryOf,
+  groupDirectoryOf,
   explainedName,
   FILES_MAX,
   type Reason,
@@ -41,9 +42,10 @@ export async function loadExplanation(
     loadFiles(directoryOf(request), signal),
   ])
   const versions = source.found && version ? [] : await loadVersions(name, repository, signal)
+  const neighbours = files[0] ? [] : await loadFiles(groupDirectoryOf(request), signal)
   const usable = versions.filter(({ blocked }) => !blocked).map((it) => it.version)
   return {
-    reasons: reasonsFor({ source, deletions, files, versions, request }),
+    reasons: reasonsFor({ source, deletions, files, neighbours, versions, request }),
     reachesUpstream: source.asked.length > 0,
     nearby: version === undefined ? [] : nearbyVersions(version, usable),
   }
