@@ -19,9 +19,9 @@ import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import {
   DELETIONS_MAX,
   directoryOf,
-  groupDirectoryOf,
   explainedName,
   FILES_MAX,
+  groupDirectoryOf,
   type Reason,
   reasonsFor,
   VERSIONS_MAX,
