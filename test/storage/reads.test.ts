@@ -74,7 +74,7 @@ test('reads in flight are bounded, and the read of a commit does not queue', asy
 })
 
 test('a read that never completes counts as a stalled disk', () => {
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   onTestFinished(() => void vi.useRealTimers())
   const watch = new DiskWatch({ directory: '/data', isProbed: false, onSynced() {}, report() {} })
   watch.start()

@@ -67,7 +67,7 @@ test('a link through a third node stays failing, but nothing fails by it', () =>
   Object.assign(report, { failure: 'it is not responding', through: 'c' })
   expect(status().links[0]).toMatchObject({ to: 'b', state: 'failing', through: 'c' })
   expect(describeLinks(status())).toEqual([
-    expect.stringMatching(/FAILING.* goes through c \(it is not responding\)$/),
+    expect.stringMatching(/FAILING.* \(it is not responding\), so its traffic goes through c$/),
   ])
 })
 
