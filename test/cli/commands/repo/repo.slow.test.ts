@@ -245,7 +245,8 @@ describe('where an artifact comes from', () => {
     expect((await why('org.denied:lib:1.0')).stdout).toContain(
       "the groupId is on the proxy's deny list",
     )
-    expect((await why('org.why:lib')).exitCode).toBe(2)
+    expect((await why('org.why:lib')).stdout).toContain('org.why:lib 1.0')
+    expect((await why('org.why')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
     expect((await why('org.why:lib:3.0')).stdout).toMatch(/not search any upstream.*it is offline/s)
     await repo('set', 'central', '--no-offline')
