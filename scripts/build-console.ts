@@ -1,5 +1,6 @@
 /** Bundles the web console for browsers. `src/node/ui/console.ts` serves the result. */
 
+import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
@@ -17,6 +18,17 @@ const withoutUnusedSuffixList: Plugin = {
   setup({ onResolve }) {
     const path = fileURLToPath(import.meta.resolve('tldts'))
     onResolve({ filter: /^tldts$/ }, () => ({ path, sideEffects: false }))
+  },
+}
+
+/** Imports the functions that JSX calls. esbuild's `inject` would add code to every module. */
+const withJsxImports: Plugin = {
+  name: 'with-jsx-imports',
+  setup({ onLoad }) {
+    onLoad({ filter: /\.tsx$/ }, async ({ path }) => ({
+      contents: `${await readFile(path, 'utf8')}\nimport { h as jsx, Fragment as JsxFragment } from 'preact'`,
+      loader: 'tsx',
+    }))
   },
 }
 
@@ -45,12 +57,11 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
       // The package is CommonJS, so its unused writer would be bundled too.
       'dot-properties': 'dot-properties/lib/parse.js',
     },
-    plugins: [withoutUnusedSuffixList],
+    plugins: [withoutUnusedSuffixList, withJsxImports],
     // Calls of `h` are shorter than those of the automatic runtime, which tsconfig.json selects.
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
-    jsxFactory: 'h',
-    jsxFragment: 'Fragment',
-    inject: ['preact'],
+    jsxFactory: 'jsx',
+    jsxFragment: 'JsxFragment',
   })
   const brotli = isDevelopment ? { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } } : {}
   const gzip = { level: isDevelopment ? 1 : 9 }
