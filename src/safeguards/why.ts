@@ -244,7 +244,9 @@ function fileReasons({ source, files, deletions, request }: WhyFacts): readonly 
   if (wanted !== undefined && isComplete && !stored.has(wanted)) {
     const lack = found?.url === undefined ? 'has no' : 'has no cached'
     const isPomOnly = wanted === 'jar' && stored.size === 1 && stored.has('pom')
-    const typeAdvice = isPomOnly ? ' If it is a parent or BOM, declare it with the type pom.' : ''
+    const typeAdvice = isPomOnly
+      ? ' Its deploy did not finish, or it is a parent or BOM and needs the type pom.'
+      : ''
     const need = wanted === 'pom' ? ' Gradle and sbt need a POM.' : typeAdvice
     const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.${need}`
     const deleted = deletions.filter(({ name }) => fileKindOf(name) === wanted).slice(0, 1)

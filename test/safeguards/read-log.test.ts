@@ -103,6 +103,27 @@ test.each([
   expect(explainWithoutArtifact(readBuildLog(log))).toContain(text)
 })
 
+const gradle = (causes) => `* What went wrong:\nExecution failed for task ':a'.\n${causes}\n* Try:`
+
+test.each([
+  [
+    '[ERROR] Failed to execute goal a:b: Compilation failure:\n[ERROR] error reading a.jar; zip END header not found',
+    'damaged',
+  ],
+  [
+    gradle(
+      "> Cannot find a version of 'a:b' that satisfies the version constraints:\n  Dependency version enforced by Dependency Locking",
+    ),
+    '--write-locks',
+  ],
+  ["[ERROR] 'dependencies.dependency.version' for a:b:jar is missing.", 'has no version'],
+  [gradle('> Could not find a:b:.'), 'has no version'],
+  [gradle("> 'a:b:2' is only compatible with JVM runtime version 25 or newer."), 'newer Java'],
+  ['[ERROR] not specified in the POM inside distributionManagement element', 'Add one'],
+])('the specific cause comes before the general one in %s', (log, text) => {
+  expect(explainWithoutArtifact(readBuildLog(log))).toContain(text)
+})
+
 test('an unresolved property is traced to the POM that has it', () => {
   const log = `[ERROR] Failed to read artifact descriptor for g:flat:jar:1: Could not find artifact g:parent:pom:\${revision}`
   expect(explainFromLog(readBuildLog(log).requests[0])).toMatch(

@@ -33,8 +33,19 @@ const DEPLOY_STATUSES: Readonly<Record<number, string>> = {
 
 const OWN_FAILURE = 'The cause is in the build, not in the repository.'
 
-/** Errors that name no failed request, but have a known cause. */
+/** Errors that name no failed request, but have a known cause. The first match counts. */
 const BUILD_CAUSES = [
+  [
+    /zip END|ZipException|zip file is empty|Invalid or corrupt jar/,
+    'A jar on this machine is damaged. Delete it, and run the build again.',
+  ],
+  [/Dependency Locking|lock state/, 'The lock file is outdated. Run Gradle with --write-locks.'],
+  [
+    /version' for \S+ is missing|Could not find \S+:\.$/m,
+    'A dependency has no version. Add one, or a BOM that manages it.',
+  ],
+  [/inside distributionManagement/, 'The POM has no distributionManagement. Add one.'],
+  [/JVM runtime version|class file (?:has wrong )?version/, 'A dependency needs a newer Java.'],
   [
     /Compilation fail|test failures|failing tests/,
     `The code does not compile, or its tests fail. ${OWN_FAILURE}`,
@@ -47,10 +58,7 @@ const BUILD_CAUSES = [
     /verification failed/,
     "A file is not in Gradle's verification metadata, or differs from it. Check the file before you use --write-verification-metadata.",
   ],
-  [
-    /variant|capabilit|lock state|Malformed POM|Non-parseable|valid version|insecure prot/,
-    OWN_FAILURE,
-  ],
+  [/variant|capabilit|Malformed POM|Non-parseable|valid version|insecure prot/, OWN_FAILURE],
 ] as const
 
 export function retryAdvice(tool: BuildTool | undefined): string {
@@ -72,7 +80,7 @@ export function explainFromLog(failure: BuildFailure & Partial<FailedRequest>): 
   if (fault === 'transfer') {
     const advice = /checksum/i.test(reason)
       ? ''
-      : ' Check the URL, the network and the certificate.'
+      : ' Check the URL, the HTTP proxy, the network and the certificate.'
     return `The request to ${host} failed without an HTTP status${reason}${advice}`
   }
   // Maven may name only one of the repositories that lack a file.
@@ -109,7 +117,7 @@ export function describeAnswer({ status, quote, isDeploy }: BuildFailure): strin
 
 /** Explains a text that has no failed request for an artifact, or says that it cannot. */
 export function explainWithoutArtifact(log: BuildLog) {
-  const { other, error, pomWarning, isTaskFailure, hasSucceeded } = log
+  const { other, error, details, pomWarning, isTaskFailure, hasSucceeded } = log
   if (other) return explainFromLog(other) ?? describeAnswer(other)
   if (hasSucceeded) return 'The build in this log succeeded.'
   if (error === undefined) return undefined
@@ -117,7 +125,7 @@ export function explainWithoutArtifact(log: BuildLog) {
     return 'Maven knows no plugin with this prefix. Check its spelling, and that the repository has a proxy of Maven Central.'
   }
   const verdict =
-    BUILD_CAUSES.find(([pattern]) => pattern.test(error))?.[1] ??
+    BUILD_CAUSES.find(([pattern]) => pattern.test(details))?.[1] ??
     (isTaskFailure
       ? OWN_FAILURE
       : 'The log names no failed download or deploy, so the cause is not known here.')

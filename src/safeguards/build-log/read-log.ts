@@ -26,6 +26,8 @@ export type BuildLog = {
   readonly other?: BuildFailure | undefined
   /** The build's own words for its first error. */
   readonly error?: string | undefined
+  /** The whole text of the first error. */
+  readonly details: string
   /** Maven's warning about a POM, if classes are missing that its dependencies may have. */
   readonly pomWarning?: string | undefined
   readonly isTaskFailure: boolean
@@ -72,6 +74,7 @@ export function readBuildLog(pasted: string): BuildLog {
       ?.map(({ failure }) => failure)
       .find((it) => isDecisive(it) && (it.repository || it.isDeploy)),
     error,
+    details: `${error} ${errors?.[0]}`,
     pomWarning: MISSING_CLASS.test(log) ? POM_WARNING.exec(log)?.[0] : undefined,
     isTaskFailure: isTaskFailure(errors ?? []),
     hasSucceeded: errors?.length === 0,

@@ -2,7 +2,7 @@
 import { Link } from 'wouter-preact'
 import type { checkAccess } from '../../../api-types/grants.ts'
 import type { DeniedSender } from '../../../safeguards/failed-request.ts'
-import { describePermission, type Permission } from '../../../slice/principal.ts'
+import { describePermission, type Permission, targetOf } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -10,6 +10,8 @@ import { Loaded } from '../../components/feedback.tsx'
 import { href } from '../../location.ts'
 
 type Props = { readonly denied: DeniedSender; readonly needed: Permission }
+
+const RETRY = 'Run the build again. If that fails, the repository is only for administrators.'
 
 /** Shows the denial. Only administrators and the sender see the sender's permissions. */
 export function DeniedSenderReasons({ denied: { name, token }, needed }: Props) {
@@ -40,7 +42,9 @@ export function DeniedSenderReasons({ denied: { name, token }, needed }: Props) 
       ) : (
         <p>
           {isSelf && `Your permissions: ${listPermissions(session.me.permissions)}. `}
-          Ask an administrator for a grant, or use another token in the build.
+          {isSelf && session.may(needed.action, targetOf(needed))
+            ? `They allow this now. ${RETRY}`
+            : 'Ask an administrator for a grant, or use another token in the build.'}
         </p>
       )}
     </>
@@ -58,7 +62,12 @@ function CurrentAccess({ subject, needed }: Pick<Props, 'needed'> & { readonly s
     <Loaded from={checked}>
       {({ decisions, permissions, artifactPermissions = [], warning }) => {
         const allowedBy = decisions.every(({ by }) => by) ? decisions[0]?.by : undefined
-        if (allowedBy) return <p>This is now allowed by {allowedBy.source}. Run the build again.</p>
+        if (allowedBy)
+          return (
+            <p>
+              This is now allowed by {allowedBy.source}. {RETRY}
+            </p>
+          )
         return (
           <div class="advice">
             <span>
