@@ -31,7 +31,11 @@ test('--fail-on sees shaded libraries, and versions that a parent in the stage m
   expect(stderr).toMatch(/com.acme:fat:1 has 1 finding .* CVE-2021-44228 in .*:2.11.0/)
   expect(stderr).toMatch(/com.acme:thin:1 has 1 finding .* CVE-2021-44228 in .*:2.14.1/)
   const repeated = await node.run('stage', 'publish', id)
-  expect(repeated, 'the gate stays').toMatchObject({ exitCode: 1, stderr })
+  expect(repeated, 'the gate stays').toMatchObject({
+    exitCode: 1,
+    // Lines of progress may come first.
+    stderr: expect.stringContaining(stderr.slice(stderr.indexOf('aether: '))),
+  })
 
   const unchecked = await publish('malicious')
   expect(unchecked.exitCode).toBe(1)

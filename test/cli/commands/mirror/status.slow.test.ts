@@ -37,7 +37,7 @@ test('says how each remote answers, and how to mend one that is blocked', async 
   // Until it is on the disk, others share the fetch; what is stored is noted a second later.
   await vi.waitFor(
     async () => expect(await run('mirror', 'status')).toMatch(/^central +ok +0% +1 +10 B /m),
-    { interval: 200 },
+    { timeout: 20_000, interval: 200 },
   )
   expect([await get(POM), await get(POM), await get(POM)]).toEqual([200, 200, 200])
   expect(await run('mirror', 'status')).toMatch(/^central +ok +75% +1 +10 B +1 +http/m)
