@@ -184,7 +184,11 @@ function skipReasons(
   withRemedies: boolean,
 ): readonly Reason[] {
   const lastOffline = blocked ? undefined : spared.findLast(({ isOffline }) => isOffline)
-  const advised = spared.map((it) => (it === lastOffline ? { ...it, remedy: OFFLINE_REMEDY } : it))
+  const advised = spared.map((it) => ({
+    ...it,
+    remedy:
+      it === lastOffline ? OFFLINE_REMEDY : it.remedy && `If it is yours, deploy it. ${it.remedy}`,
+  }))
   return advised.map(({ repository, reason, remedy }) => ({
     kind: 'skipped',
     text: `${repository} is not queried: ${reason}.`,

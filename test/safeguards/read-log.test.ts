@@ -124,6 +124,13 @@ test.each([
   expect(explainWithoutArtifact(readBuildLog(log))).toContain(text)
 })
 
+test.each([
+  [{ fault: 'unreadable', quote: 'Already seen doctype' }, 'a web page'],
+  [{ fault: 'transfer', quote: 'PKIX path building failed' }, 'truststore'],
+])('%j has advice of its own', (failure, text) => {
+  expect(explainFromLog(failure)).toContain(text)
+})
+
 test('an unresolved property is traced to the POM that has it', () => {
   const log = `[ERROR] Failed to read artifact descriptor for g:flat:jar:1: Could not find artifact g:parent:pom:\${revision}`
   expect(explainFromLog(readBuildLog(log).requests[0])).toMatch(

@@ -8,7 +8,7 @@ import type { BuildLog } from './read-log.ts'
 const SENDING = {
   Maven:
     'In settings.xml, the id of the server must be the id of the repository or mirror. Maven 3.10 also needs the same host and port in the POM as in the settings.',
-  Gradle: 'The repository needs credentials, also in pluginManagement.',
+  Gradle: 'Give it as the password of PasswordCredentials, for plugins also in pluginManagement.',
   sbt: 'The realm and host in the credentials file must match.',
 }
 
@@ -73,9 +73,15 @@ export function explainFromLog(failure: BuildFailure & Partial<FailedRequest>): 
     return `${failure.neededBy ?? 'A POM'} was published with an unresolved property. Publish it with flatten-maven-plugin.`
   }
   if (fault === 'offline') return `${tool} ran offline, and has not cached this. Run it online.`
+  if (fault === 'unreadable' && /doctype/i.test(reason)) {
+    return `${tool} got a web page instead of a POM, probably the sign-in page of a gateway.`
+  }
   if (fault === 'unreadable') return `${tool} downloaded its metadata, but cannot read it${reason}`
   if (fault === 'login-loop') {
     return "The build's token is probably not valid: Java reports a repeated 401 as too many redirects."
+  }
+  if (fault === 'transfer' && /PKIX/.test(reason)) {
+    return `Java does not trust the certificate of ${host}. Import its CA into the JDK's truststore.`
   }
   if (fault === 'transfer') {
     const advice = /checksum/i.test(reason)
