@@ -21,9 +21,9 @@ export class StallMeter {
     return endMs !== undefined && (this.#lastTickMs ?? endMs) - endMs < SHARED_STALL_MS
   }
 
-  /** `restMs` is the part of the gap for which the node has chosen to wait. */
+  /** On average, a stall begins halfway through the `restMs` that the node has chosen to wait. */
   tick(nowMs: number, restMs = 0): void {
-    const durationMs = Math.round(nowMs - restMs - (this.#lastTickMs ?? nowMs))
+    const durationMs = Math.round(nowMs - restMs / 2 - (this.#lastTickMs ?? nowMs))
     this.#lastTickMs = nowMs
     const stalls = this.#stalls.filter(({ endMs }) => nowMs - endMs < STALL_WINDOW_MS)
     const isStall = durationMs >= STALL_MS
