@@ -23,8 +23,8 @@ export type Guess = {
   readonly project: Gav
   /** The selected POM, or else the first archive that contains Maven descriptors. */
   readonly source?: DescribedFile
-  /** The reason why the coordinates inside the archive are not proposed. */
-  readonly doubt?: string
+  /** The reason why the coordinates inside the archive may be wrong. */
+  readonly doubt?: string | undefined
 }
 
 /** Proposes the coordinates of the files' own project, or else the ones in the file name. */
@@ -35,10 +35,9 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
   const { artifactId, version } = parseFileName(source?.name ?? files[0]?.name ?? '')
   const fromFileName = { groupId: '', artifactId, version }
   if (source === undefined) return { project: fromFileName }
-  // The only descriptor of a shaded jar may be that of a library. A war nests its libraries.
-  const needsMatchingName = source.name.endsWith('.jar')
-  const flags = { pom: source.isPom ? source.name : undefined, needsMatchingName }
-  const chosen = chooseProject(splitFileName(source.name).stem, source.projects, flags)
+  const { stem } = splitFileName(source.name)
+  const pom = source.isPom ? source.name : undefined
+  const chosen = chooseProject(stem, source.projects, { pom })
   if (!chosen.ok) return { project: fromFileName, source, doubt: chosen.error.message }
   const found = chosen.value ?? fromFileName
   const project = {
@@ -46,7 +45,10 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
     artifactId: found.artifactId,
     version: found.version ?? version,
   }
-  return { project, source }
+  // The only descriptor of a shaded jar may be that of a library. A war nests its libraries.
+  const needsMatchingName = source.name.endsWith('.jar')
+  const strict = chooseProject(stem, source.projects, { pom, needsMatchingName })
+  return { project, source, doubt: strict.ok ? undefined : strict.error.message }
 }
 
 /** Returns the project in `source` that has the given groupId and artifactId. */

@@ -80,8 +80,8 @@ export function Upload() {
           <Card>
             {guess?.doubt && (
               <Notice tone="warning">
-                <strong>Enter the coordinates yourself:</strong> {guess.doubt}. A fat jar must not
-                be stored under the coordinates of a library that it contains.
+                <strong>Check the coordinates:</strong> {guess.doubt}. A fat jar must not be stored
+                under the coordinates of a library that it contains.
               </Notice>
             )}
             <TargetForm
