@@ -16,7 +16,11 @@ test('shows suspended users and missing groups', async () => {
     await login(new Actor(admin.url), name)
   }
   entra.accounts.delete('alice')
-  await expect.poll(() => admin.ok('user list')).toContain('alice is suspended')
+  await expect
+    .poll(() => admin.json('user list'))
+    .toMatchObject({
+      users: [{ name: 'alice', suspendedBecause: expect.any(String) }, { name: 'bob' }],
+    })
 
   const page = await openConsole(admin.url, '/access/users', { token: admin.token })
   await rows(page, 'Users', 'alice', 'suspended', 'interaction_required').waitFor()

@@ -8,7 +8,7 @@ import { Actor } from '../node/access/fixture.ts'
 import { moduleJarOf } from '../support/fixture/jar.ts'
 import { Arena } from '../system/nemesis/arena.ts'
 import { press, rows, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see, seeAlert } from './fixture.ts'
 
 let arena: Arena
 
@@ -46,31 +46,31 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await see(page, '3 of 3')
   await see(page, 'healthy')
   await page.locator('.legend').getByText('n3').first().waitFor()
-  await page.getByText(/\d+ jobs with no current failure/).click()
+  await page.getByText(/^\d+ jobs\b/).click()
   await rows(page, 'Background jobs', 'chunk-repair', 'now').waitFor()
   await checkPage(page, 'cluster-three')
 
   arena.proxy.setBoth('n1', 'n2', { kind: 'cut' })
   await arena.untilTunnels('n1', 2)
-  await page.getByText(/n2 cannot reach n1 .* through n3/).waitFor()
+  await page.getByText(mention('n2 cannot', 'n1', 'through n3')).waitFor()
   await checkPage(page, 'cluster-cut')
   arena.proxy.heal()
   await see(page, 'healthy')
 
   await arena.node('n3').kill()
   await rows(page, 'Nodes', 'n3', 'down').waitFor()
-  await see(page, 'Not at full strength: n3 is down')
-  await see(page, 'No response from n3, so this data may be incomplete')
+  await see(page, 'strength', 'n3', 'down')
+  await see(page, 'n3', 'incomplete')
   await see(page, 'No response from n3.')
   await checkPage(page, 'cluster-degraded')
   await press(page, 'Drain node n2')
   await press(page, 'Drain')
-  await see(page, 'n3 is down, and the drain waits')
+  await see(page, 'n3', 'down', 'drain', 'wait')
   await checkPage(page, 'cluster-drain')
   await press(page, 'Cancel')
   const backups = await openConsole(adminAt('n1').url, '/backups', { token: adminAt('n1').token })
   await see(backups, 'No response from n3')
-  expect(await backups.getByText('No backups are scheduled').count()).toBe(0)
+  expect(await backups.getByText(mention('no backups', 'scheduled')).count()).toBe(0)
   await checkPage(backups, 'backups-unknown')
   await backups.close()
 
@@ -80,7 +80,7 @@ test('any node has the requests of all nodes, and shows when one is lost', async
 
   // A frozen node neither responds nor closes the connection.
   await page.route('**/api/v1/cluster', () => {})
-  await see(page, 'The node has stopped responding')
+  await seeAlert(page, 'respond')
   expect(await page.getByText('Nodes up').count()).toBe(0)
   await checkPage(page, 'cluster-silent')
 })
@@ -110,14 +110,14 @@ test('the logs name a node that is down, also when it stops while they are open'
   await admin.ok('blueprint scale shop web 0')
   const options = { token: admin.token, refusals: [503] }
   const page = await openConsole(admin.url, '/applications/shop/logs', options)
-  await page.getByRole('log').or(page.getByText('No output yet')).waitFor()
+  await page.getByRole('log').or(page.locator('.empty')).waitFor()
   await arena.node('n3').kill()
-  const notice = 'No response from n3, so any output on that node is missing'
+  const notice = mention('n3', 'output', 'missing')
   await see(page, notice)
   await arena.until('n1', ({ members }) => members.some(({ state }) => state === 'down'))
   await page.reload()
   await see(page, notice)
-  expect(await admin.ok('logs shop')).toContain(notice)
+  expect(await admin.ok('logs shop')).toMatch(notice)
 })
 
 test('adds a node that waits, shows the moves, and drains it', async () => {
@@ -128,7 +128,7 @@ test('adds a node that waits, shows the moves, and drains it', async () => {
   await arena.cluster.prepareJoiner('n4')
   arena.node('n4').launch()
   const page = await openCluster()
-  await see(page, 'is waiting to be added')
+  await see(page, 'waiting', 'added')
   await checkPage(page, 'cluster-waiting')
   await submit(page, 'Add n4')
   await page.getByText('Moves in progress').waitFor({ timeout: 90_000 })

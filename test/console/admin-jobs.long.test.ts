@@ -7,7 +7,7 @@ import { affected, exportOf, LOG4J, LOG4SHELL, record } from '../maven/advisorie
 import { Actor, pomPath } from '../node/access/fixture.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 import { chooseFiles, fill, follow, press, rows, submit } from './admin-fixture.ts'
-import { checkPage, see } from './fixture.ts'
+import { checkPage, see, seeToast } from './fixture.ts'
 import { downloadBy, shownSecret, startProxiedCompany } from './proxied-company.ts'
 import { pomOf, stemOf } from './sample.ts'
 
@@ -53,7 +53,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   await fill(page, { Name: 'central', URL: upstream.url })
   await checkPage(page, 'add-proxy')
   await press(page, 'Add')
-  await see(page, 'central will not be queried for any version of these artifacts')
+  await see(page, 'central', 'not', 'queried')
   await checkPage(page, 'new-proxy')
   publish('org.lib:lib:1', 'bad')
   await resolve('org.lib:lib:1')
@@ -80,7 +80,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   )
   await admin.ok('advisories update other.zip')
   await press(page, 'Save')
-  await see(page, 'Saved the settings of central')
+  await seeToast(page, 'settings', 'central')
   expect(await admin.ok('repo list')).toContain('refuse critical')
 
   await admin.deploy('org.patched:lib:1-acme')
@@ -88,7 +88,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   expect((await resolve('org.patched:lib:2')).status).toBe(404)
   await page.goto(`${company.url}/console/artifacts/org.patched/lib?tab=versions`)
   await submit(page, 'Allow upstream versions')
-  await see(page, 'Downloads from central are allowed')
+  await see(page, 'central', 'allowed')
   await checkPage(page, 'claim')
   expect((await resolve('org.patched:lib:2')).status).toBe(200)
 })
@@ -101,7 +101,7 @@ test('invites a user, resets her, and removes her with her cluster token', async
   await own.goto(await shownSecret(page))
   await fill(own, { 'New password': 'a password', 'Confirm password': 'a password' })
   await press(own, 'Set password and sign in')
-  await see(own, 'view the application shop')
+  await see(own, 'view', 'shop')
   await checkPage(own, 'own-permissions')
   await follow(own, 'Access')
   await follow(own, 'Tokens')
@@ -156,7 +156,7 @@ test('grants anonymous access, checks it, reads the audit log and adds a webhook
   await press(page, 'Add grant')
   await fill(page, { ...grant, Action: 'deploy' })
   await press(page, 'Grant')
-  await see(page, 'may then deploy org.open without a token')
+  await see(page, 'deploy org.open', 'token')
   await checkPage(page, 'grant-anonymous')
   await press(page, 'Cancel')
   expect(await new Actor(admin.url).deploy('org.open:sdk:2')).toBe(401)
@@ -230,7 +230,7 @@ test('takes a backup, reads the health checks and saves a support bundle', async
   await checkPage(page, 'backups-now')
   await admin.ok('secret set unencrypted', 'a value')
   await follow(page, 'Home')
-  await see(page, 'secrets are stored unencrypted')
+  await see(page, 'secrets', 'unencrypted')
   const bundle = `${await downloadBy(page, () => press(page, 'Support bundle'))}`
   expect(JSON.parse(bundle).findings).toContainEqual(
     expect.objectContaining({ check: 'backup', status: 'ok' }),

@@ -9,7 +9,7 @@ import { Actor, pomPath, startCompany } from '../node/access/fixture.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 import { fill, follow, press, rows, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see, seeAlert, seeEmpty } from './fixture.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
 
@@ -39,23 +39,23 @@ test('every page of a new node says what to do next', async () => {
   await checkPage(page, 'cluster-one')
   await follow(page, 'Home')
   await press(page, 'Hide')
-  await see(page, 'Show the open setup steps')
+  await page.getByRole('button', { name: 'Show the open setup steps' }).waitFor()
   await checkPage(page, 'home-hidden-steps')
   await press(page, 'Show the open setup steps')
   await see(page, 'First steps')
   const steps = [
     ['Applications', 'aether run app.jar'],
     ['Services', 'aether infra install'],
-    ['http-routing', 'This service is not running'],
+    ['http-routing', mention('service', 'not running')],
     ['Repositories', 'aether repo add central'],
-    ['Storage > Trash', 'The trash is empty'],
-    ['Findings > Blocks', 'Nothing is blocked'],
-    ['Access', 'No grants yet'],
-    ['Users', 'There are no users'],
-    ['CI jobs', 'No trust rules yet'],
-    ['Audit', 'The log of all changes'],
-    ['Webhooks', 'No webhooks yet'],
-    ['Storage > Backups', 'No backups are scheduled'],
+    ['Storage > Trash', mention('trash', 'empty')],
+    ['Findings > Blocks', mention('nothing', 'blocked')],
+    ['Access', 'No grants'],
+    ['Users', 'no users'],
+    ['CI jobs', 'No trust rules'],
+    ['Audit', mention('log', 'changes')],
+    ['Webhooks', 'No webhooks'],
+    ['Storage > Backups', mention('no backups', 'scheduled')],
   ]
   for (const [path, text] of steps) {
     const links = path.split(' > ')
@@ -76,26 +76,26 @@ test('adds, changes and removes an upstream', async () => {
   await press(page, 'Add repository')
   await fill(page, { Name: 'vendor', URL: 'ftp://vendor' })
   await press(page, 'Add')
-  await see(page, 'must be the http:// or https:// URL of a Maven repository')
+  await seeAlert(page, 'http://', 'https://')
   await checkPage(page, 'repository-add')
   await fill(page, { URL: upstream.url, 'User name': 'acme' })
   await press(page, 'Add')
-  await see(page, 'Enter the password of this user')
+  await seeAlert(page, 'password')
   await fill(page, { Password: 'secret' })
   await press(page, 'Add')
   await page.getByRole('heading', { name: 'vendor' }).waitFor()
   await see(page, 'is reachable')
   upstream.answer(IMPOSSIBLE_PATH, { status: 401, body: JSON.stringify({ message: MARKUP }) })
   await press(page, 'Test connection')
-  await see(page, `it answers 401: "${MARKUP}"`)
-  await see(page, 'Authentication failed in a connection test')
+  await see(page, '401', `"${MARKUP}"`)
+  await see(page, 'authentication', 'connection test')
   await checkPage(page, 'repository-test')
   const home = await open('/')
-  await see(home, 'The upstream of vendor is failing')
+  await see(home, 'vendor', 'failing')
   await checkPage(home, 'home-failing-upstream')
   await home.close()
   await press(page, 'Reset')
-  await see(page, 'Cleared earlier failures')
+  await see(page, 'cleared', 'failures')
 
   expect(await admin.status(`vendor/${found}`)).toBe(200)
   await submit(page, 'Edit settings', {
@@ -116,7 +116,7 @@ test('adds, changes and removes an upstream', async () => {
   await follow(page, 'Repositories')
   await submit(page, 'Take all offline')
   await rows(page, 'Upstreams', 'vendor', 'offline').waitFor()
-  await see(page, 'The list is empty')
+  await seeEmpty(page, 'list')
   expect(await admin.status(`vendor/${pomPath('org.lib:lib:3.0')}`)).toBe(403)
   await page.reload()
   await see(page, 'org.lib:lib:3.0')
@@ -127,19 +127,19 @@ test('adds, changes and removes an upstream', async () => {
   await submit(page, 'Edit settings', { URL: `${upstream.url}/moved` })
   await see(page, `aether repo evict vendor --from ${upstream.url}`)
   await submit(page, 'Remove repository vendor')
-  await see(page, 'vendor: Its cached files are kept')
-  await see(page, 'No upstreams yet')
+  await see(page, 'vendor', 'cached', 'kept')
+  await seeEmpty(page, 'upstreams')
   expect(await vendor()).toBeUndefined()
   await press(page, 'Add repository')
   const dialog = page.getByRole('dialog')
   await fill(dialog, { Name: 'vendor', URL: upstream.url })
   await dialog.locator('[type=submit]').click()
-  await see(dialog, 'A removed repository had this name')
+  await seeAlert(dialog, 'removed', 'name')
   expect(await vendor()).toBeUndefined()
   await page.getByLabel('Continue anyway').check()
   await dialog.locator('[type=submit]').click()
   await dialog.waitFor({ state: 'hidden' })
-  await see(page, 'This repository still serves the files that were cached from')
+  await see(page, 'still', 'cached')
   await checkPage(page, 'repository-leftovers')
   await admin.ok('repo remove vendor')
 })
@@ -152,7 +152,7 @@ test('previews a clean-up, runs it, and restores from the trash', async () => {
     admin.status(`staging/${pomPath(`com.acme:app:${version}`)}`)
   await fill(page, { 'Keep the newest versions': '3' })
   await press(page, 'Preview')
-  await see(page, /would move 27 versions/)
+  await see(page, 'move', '27 versions')
   const { y, height } = await page.getByRole('button', { name: 'Save rules' }).boundingBox()
   expect(y >= 0 && y + height <= page.viewportSize().height).toBe(true)
   await checkPage(page, 'cleanup-preview')
@@ -173,7 +173,7 @@ test('previews a clean-up, runs it, and restores from the trash', async () => {
   await submit(page, 'Purge com.acme:app:1.1')
   await see(page, '25 items')
   await press(page, 'Restore all of these')
-  await see(page, 'Nothing in the trash matches')
+  await seeEmpty(page, 'trash', 'filter')
   expect(await Promise.all(['1.1', '1.2', '1.27'].map(statusOf))).toEqual([404, 200, 200])
 })
 
@@ -185,12 +185,12 @@ test('a preview says what stays for others, warns of unknown names, and refuses 
   await admin.send('PUT', `libraries/${pomPath('com.acme:user:1')}`, pom)
   await fill(page, { 'Keep the newest versions': '1', 'Never for': 'com.acme:bsae' })
   await press(page, 'Preview')
-  await see(page, 'parent of com.acme:user:1 in libraries')
-  await see(page, 'Did you mean com.acme:base?')
+  await see(page, 'parent', 'com.acme:user:1', 'libraries')
+  await see(page, 'com.acme:base?')
   await checkPage(page, 'cleanup-needed')
   await fill(page, { 'Keep versions deployed within': '6m' })
   await press(page, 'Preview')
-  await see(page, 'keep-age 6m is read as minutes')
+  await see(page, 'keep-age 6m', 'minutes')
 })
 
 test('blocks a version, and shows its reason as text', async () => {
@@ -202,7 +202,7 @@ test('blocks a version, and shows its reason as text', async () => {
   await checkPage(page, 'blocks')
   expect(await admin.status(path)).toBe(403)
   await submit(page, 'Unblock com.acme:risky:[1.0,2.0)')
-  await see(page, 'Nothing is blocked')
+  await seeEmpty(page, 'block')
   expect(await admin.status(path)).toBe(200)
 })
 
@@ -213,13 +213,13 @@ test('offers to block, unblock and restore the other modules of a release', asyn
   const status = () => admin.status(`releases/${pomPath(module)}`)
   const page = await open('/blocks')
   await submit(page, 'Add block', { 'What to block': parent, Reason: 'broken' })
-  await see(page, `are not blocked: ${module}`)
+  await see(page, 'not blocked', module)
   await checkPage(page, 'blocks-modules')
   await press(page, 'Block the whole release')
   await expect.poll(status).toBe(403)
   await submit(page, `Unblock ${parent}`)
   await press(page, 'Unblock the whole release')
-  await see(page, 'Nothing is blocked')
+  await seeEmpty(page, 'block')
   await admin.ok(`delete ${parent} --modules`)
   const trash = await open('/trash')
   await press(trash, `Restore ${parent}`)
@@ -241,7 +241,7 @@ test('lets raw files expire, and makes a repository read-only', async () => {
   await press(page, 'Edit settings')
   await page.getByLabel('Read-only, for administrators too').check()
   await page.getByRole('dialog').locator('[type=submit]').click()
-  await see(page, 'Cleanup removes nothing while the repository is read-only.')
+  await see(page, 'cleanup', 'nothing', 'read-only')
   expect((await admin.send('PUT', 'nightly/new.txt', 'new')).status).toBe(405)
 })
 
@@ -309,10 +309,10 @@ test('picks the members of a group and their order', async () => {
   await admin.ok('repo set picked --members held')
   const member = await open('/repositories/held')
   await press(member, 'Remove repository held')
-  await see(member, 'First remove it from the members of picked')
+  await see(member, 'remove', 'members', 'picked')
   await checkPage(member, 'repository-held')
   await member.goto(`${admin.url}/console/artifacts/org.held/tool/1`)
-  await see(member, 'held is not in the group public')
+  await see(member, 'held', 'not', 'public')
   await checkPage(member, 'artifact-outside-public')
   await submit(page, 'Remove repository picked')
 })
@@ -351,7 +351,7 @@ test('lists many grants and tokens, and changes trust rules', async () => {
     Role: 'deploy',
   })
   await press(page, 'Add')
-  await see(page, 'must have the form name=value')
+  await seeAlert(page, 'name=value')
   await checkPage(page, 'trust-add')
   await fill(page, { Claims: 'project_path = acme/shop\nref=v*\n' })
   await press(page, 'Add')
@@ -362,7 +362,7 @@ test('lists many grants and tokens, and changes trust rules', async () => {
     { role: 'deploy', claims: { project_path: 'acme/shop', ref: 'v*' } },
   ])
   await submit(page, 'Remove trust rule shop-ci')
-  await see(page, 'No trust rules yet')
+  await seeEmpty(page, 'trust')
 })
 
 test('filters and pages the audit log, and pings a webhook', async () => {
@@ -378,7 +378,7 @@ test('filters and pages the audit log, and pings a webhook', async () => {
   expect(await rows(page, 'Audit log').count()).toBe(60)
   await fill(page, { To: '2020-01-02' })
   await press(page, 'Filter')
-  await see(page, 'No matching entries')
+  await seeEmpty(page, 'match')
 
   const receiver = await Upstream.start()
   onTestFinished(() => receiver.close())
@@ -387,11 +387,11 @@ test('filters and pages the audit log, and pings a webhook', async () => {
   await submit(page, 'Add webhook', { Name: 'chat', URL: `${receiver.url}/hook` })
   await press(page, 'Done')
   await press(page, 'Ping chat')
-  await see(page, 'The ping to chat was delivered')
+  await see(page, 'chat', 'delivered')
   expect(receiver.requests).toHaveLength(1)
   await checkPage(page, 'webhooks')
   await submit(page, 'Remove webhook chat')
-  await see(page, 'No webhooks yet')
+  await seeEmpty(page, 'webhook')
 })
 
 test('shows scheduled backups, and why they fail', async () => {
@@ -407,23 +407,23 @@ test('shows scheduled backups, and why they fail', async () => {
     .toBeGreaterThan(1)
   const page = await open('/backups', operator)
   await page.getByRole('table', { name: /^Backups of/ }).waitFor()
-  await see(page, 'The last complete backup began')
+  await see(page, 'last', 'complete', 'backup')
   await checkPage(page, 'backups')
 
   rmSync(join(root, 'key'))
   writeFileSync(join(root, 'key'), 'not a key')
   await expect.poll(async () => (await status()).failure, { timeout: 60_000 }).toContain('key')
   await page.reload()
-  await see(page, 'The latest backup failed')
+  await seeAlert(page, 'backup', 'fail')
   await checkPage(page, 'backups-failing')
 
   rmSync(directory, { recursive: true })
   writeFileSync(directory, '')
   await expect
     .poll(async () => (await status()).failure, { timeout: 60_000 })
-    .toContain('a part of the path is not a directory')
+    .toContain('not a directory')
   await page.reload()
-  await see(page, 'Repair that path')
+  await see(page, 'repair', 'path')
   await checkPage(page, 'backups-broken')
   await server.stop()
 })
@@ -439,7 +439,7 @@ test('offers a reader and a team only what they may do', async () => {
     await admin.ok(`delete com.acme.${group}:lib:1.0`)
   }
   const page = await open('/blocks', reader)
-  await see(page, 'Versions and files that builds cannot download')
+  await see(page, 'builds', 'cannot', 'download')
   expect(await page.getByRole('main').getByRole('button').count()).toBe(0)
   const links = await page.getByRole('link').allInnerTexts()
   expect(links).toContain('Cluster')

@@ -25,10 +25,10 @@ test('shows which task a rollout is waiting for, its result and its output, also
   const { id, release } = await witness.next()
 
   const page = await openConsole(admin.url, '/applications/shop', { token: admin.token })
-  await see(page, /Revision 1 is waiting for its task .*, which is running on/)
+  await see(page, 'Revision 1', 'waiting', 'task', 'running')
   await checkPage(page, 'application-task')
   release()
-  await rows(page, 'Tasks', id, 'exited with code 0').waitFor()
+  await rows(page, 'Tasks', id, 'code 0').waitFor()
   await page.getByRole('link', { name: id }).last().click()
   await see(page, 'a warning')
 

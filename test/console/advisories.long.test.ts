@@ -10,7 +10,7 @@ import {
 import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv/osv.ts'
 import { type Server, startServer } from '../support/fixture/server.ts'
 import { follow, press, rows, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, openConsole, see, seeEmpty } from './fixture.ts'
 
 const SHOP = 'com.acme:shop:1.4'
 const MARKUP = '<img src=x onerror="alert(1)"> [a link](javascript:alert(1))'
@@ -52,7 +52,7 @@ test('leads from the findings to an advisory, and to what has it', async () => {
   await rows(page, 'Hosted', 'com.acme:billing').waitFor()
   await see(page, /CC BY 4.0/)
   await checkPage(page, 'advisory')
-  await see(await open('/advisories/CVE-1999-1', [404]), 'Advisory not found')
+  await seeEmpty(await open('/advisories/CVE-1999-1', [404]), 'advisory')
 })
 
 test.each([
@@ -79,7 +79,7 @@ test('a finding shows its block, and a second block warns before it replaces the
   await page.goto(`${server.url}/console/blocks?add=${LOG4J}:2.11.0`)
   await page.getByLabel('Reason').fill('Again')
   await press(page.getByRole('dialog'), 'Block')
-  await see(page, 'This replaces the reason “Log4Shell”')
+  await see(page, 'replaces', '“Log4Shell”')
 })
 
 test('a block that names no version is refused with an example', async () => {
@@ -100,7 +100,7 @@ test("an advisory's text stays text", async () => {
 
 test('an artifact and an application show their findings, which can be dismissed', async () => {
   const page = await open('/artifacts/com.acme/shop')
-  await see(page, 'This version has 1 finding of high severity or worse')
+  await see(page, '1 finding', 'high')
   await checkPage(page, 'artifact-with-findings')
   await follow(page, 'Show the findings')
   await submit(page, `Dismiss CVE-2021-44228 in ${LOG4J}:2.14.1`, {
@@ -117,7 +117,7 @@ test('an artifact and an application show their findings, which can be dismissed
   await see(dismissed, 'Lookups are switched off')
   await checkPage(dismissed, 'dismissals')
   await submit(dismissed, `Revoke the dismissal of CVE-2021-44228 for ${SHOP}`)
-  await see(dismissed, 'Nothing is dismissed')
+  await seeEmpty(dismissed, 'dismiss')
 })
 
 test('shows probable findings, unknown classes, and the versions with gaps', async () => {
@@ -141,7 +141,7 @@ test('shows probable findings, unknown classes, and the versions with gaps', asy
   await follow(page, 'Gaps')
   await rows(page, 'Gaps', 'scan aborted', 'com.vendor:cut:1').waitFor()
   await checkPage(page, 'gaps')
-  await see(await open('/artifacts/com.vendor/cut'), 'Some contents could not be read')
+  await see(await open('/artifacts/com.vendor/cut'), 'contents', 'not', 'read')
   const advisory = await open('/advisories/CVE-2021-44228')
   await rows(advisory, 'Unknown classes', 'com.vendor:web').waitFor()
   await checkPage(advisory, 'advisory-unknown-classes')
@@ -161,14 +161,15 @@ test('lists exemptions, and takes one back', async () => {
   await see(page, 'A plugin')
   await checkPage(page, 'exemptions')
   await submit(page, `Revoke the exemption of ${LOG4J}:2.14.1`)
-  await see(page, 'No exemptions')
+  await seeEmpty(page, 'exempt')
 })
 
 test('says that nothing is checked while there are no advisories', async () => {
   const empty = await startServer()
   onTestFinished(() => empty.stop())
-  await see(
+  await seeEmpty(
     await openConsole(empty.url, '/findings', { token: empty.token }),
-    'No advisories are loaded',
+    'advisories',
+    'loaded',
   )
 })

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { type Actor, addLocalUser, pomPath, startCompany } from '../node/access/fixture.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 import { fill, follow, press, signIn, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see, seeAlert } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
 
 let admin: Actor
@@ -36,13 +36,13 @@ describe('why a build fails', () => {
     const page = await open('/')
     await follow(page, 'Build errors')
     await explain(page, 'BUILD FAILURE')
-    await see(page, 'This text names no artifact')
+    await see(page, 'no', 'artifact')
     await explain(
       page,
       `[ERROR] Could not find artifact com.acme:gone:pom:1.0 in aether (${admin.url}/repository/public/)`,
     )
-    await see(page, 'admin deleted com.acme:gone:1.0 on')
-    expect(await admin.ok('why com.acme:gone:1.0')).toMatch(/^admin deleted com.acme:gone:1.0 on/)
+    await see(page, 'admin', 'deleted', 'com.acme:gone:1.0')
+    expect(await admin.ok('why com.acme:gone:1.0')).toMatch(/^admin .*deleted .*com.acme:gone:1.0/)
     await checkPage(page, 'why-deleted')
     await press(page, 'Restore com.acme:gone:1.0')
     await see(page, 'comes from releases')
@@ -52,14 +52,14 @@ describe('why a build fails', () => {
   test('a URL is explained as by aether why, and its download can be tried', async () => {
     await admin.deploy('com.acme:held:2', 'staging')
     const urlOf = (name: string) => `${admin.url}/repository/public/${pomPath(name)}`
-    const reason = 'It is in staging, which builds do not reach through public.'
-    expect(await admin.ok(`why ${urlOf('com.acme:held:2')}`)).toContain(reason)
+    const reason = mention('in staging', 'public')
+    expect(await admin.ok(`why ${urlOf('com.acme:held:2')}`)).toMatch(reason)
     const page = await open('/why')
     await explain(page, urlOf('com.acme:held:2'))
     await see(page, reason)
 
     await explain(page, urlOf('org.lib:late:1'))
-    await see(page, 'builds will try to get it from central')
+    await see(page, 'try', 'from central')
     await press(page, 'Try the download')
     await page.getByRole('alert').getByText('Not found').waitFor()
     await checkPage(page, 'why-upstream')
@@ -78,7 +78,7 @@ describe('why a build fails', () => {
     await admin.deploy(`com.acme:${name}:1`)
     await admin.ok(`delete com.acme:${name}:1`)
     const page = await open(path)
-    await see(page, `admin deleted com.acme:${name}:1 on`)
+    await see(page, 'admin', 'deleted', `com.acme:${name}:1`)
     if (name === 'version' || name === 'hit') await checkPage(page, `why-${name}`)
     await press(page, `Restore com.acme:${name}:1`)
     await see(page, shown)
@@ -91,12 +91,12 @@ describe('why a build fails', () => {
     const failure = (groupId: string) =>
       `Failed to deploy artifacts: Could not transfer artifact ${groupId}:app:pom:1 from/to aether (${admin.url}/repository/releases): status code: 403`
     await explain(page, failure('com.acme'))
-    await see(page, 'Your token ide has only the role read.')
+    await see(page, 'token ide', 'role read')
     await checkPage(page, 'why-token')
     await explain(page, failure('org.other'))
-    await see(page, 'user:bob has no permission to deploy org.other in releases.')
+    await see(page, 'user:bob', 'no permission', 'deploy org.other', 'releases')
     await explain(page, 'org.lib:text:1')
-    await see(page, 'user:bob has no permission to read org.lib.')
+    await see(page, 'user:bob', 'no permission', 'read org.lib')
   })
 })
 
@@ -106,7 +106,7 @@ describe('forms and dialogs', () => {
     const page = await open('/repositories/staging', [400])
     await fill(page, { [label]: 'a while' })
     await press(page, 'Preview')
-    await page.locator('.field').getByText(`“${label}”: must be a duration`).waitFor()
+    await seeAlert(page.locator('.field'), `“${label}”`, 'duration')
     await page.locator('[name=keepAge][aria-invalid=true]:focus').waitFor()
     expect(await page.getByRole('alert').count()).toBe(1)
     await checkPage(page, 'field-error')
@@ -122,8 +122,8 @@ describe('forms and dialogs', () => {
     await press(page, 'Create token')
     await fill(page, { Name: 'My CI', 'Maven groups': 'com.acme.*' })
     await press(page, 'Create')
-    await see(page, '“Name”: must contain only lowercase letters')
-    await see(page, '“Maven groups”: must be a groupId')
+    await seeAlert(page, '“Name”', 'lowercase')
+    await seeAlert(page, '“Maven groups”', 'groupId')
     expect(await page.getByRole('alert').count()).toBe(2)
   })
 
@@ -132,7 +132,7 @@ describe('forms and dialogs', () => {
     await press(page, 'Create token')
     await fill(page, { Name: 'wide', Role: 'release', Application: 'shop' })
     await press(page, 'Create')
-    await see(page, 'Either enter groupIds, or allow all of them')
+    await seeAlert(page, 'groupIds', 'all')
     await page.getByLabel('Allow all groupIds instead').check()
     await press(page, 'Create')
     await page.getByRole('dialog').locator('pre').waitFor()
@@ -151,7 +151,7 @@ describe('forms and dialogs', () => {
     await see(page, 'is in the trash')
     await page.goto(`${admin.url}/console/repositories/central`)
     await press(page, 'Remove repository central')
-    await see(page, 'Builds reach it through public.')
+    await see(page, 'builds', 'through public')
     await checkPage(page, 'remove-member')
   })
 
@@ -168,6 +168,6 @@ describe('forms and dialogs', () => {
     await dialog.waitFor({ state: 'hidden' })
     await page.getByRole('row', { name: /laptop deploy/ }).waitFor()
     await press(page, 'Revoke laptop')
-    await see(page, 'No use of it is recorded.')
+    await see(page, 'no use', 'recorded')
   })
 })

@@ -3,7 +3,7 @@ import { clientOf, indexed } from '../maven/advisories/osv/fixture.ts'
 import { buildMoney, deployReleases, releaseOf, SOURCE } from '../maven/compare/money.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { follow, rows } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, openConsole, see, seeEmpty } from './fixture.ts'
 
 let server: Server
 let releases: object
@@ -62,7 +62,7 @@ Caused by: java.lang.NoClassDefFoundError: com/acme/money/Rounding
   await see(page, 'Root cause: java.lang.NoClassDefFoundError')
   await see(page, 'the password is <b>hunter2</b>')
   await page.locator('.own', { hasText: 'app.Cart.use:2' }).waitFor()
-  await see(page, 'Your closest frame is Cart.use')
+  await see(page, 'closest', 'Cart.use')
   await checkPage(page, 'stack-trace-causes')
   await page.getByRole('button', { name: 'Show 77 more lines' }).click()
   await see(page, 'Factory.create:80')
@@ -138,7 +138,7 @@ test('a comparison shows who would break, and the changed lines', async () => {
   await page.goBack()
   await page.getByLabel('From', { exact: true }).selectOption('2.0')
   await see(page, 'No breaking changes')
-  await see(page, 'The sources are identical')
+  await see(page, 'sources', 'identical')
 })
 
 test('the oldest version is compared with the newest', async () => {
@@ -179,7 +179,7 @@ test('a link keeps its line through the sign-in, and resolves latest', async () 
 test('a missing class and missing sources are explained', async () => {
   const page = await open('/search?q=org.nowhere.Thing', [404])
   await follow(page, 'Look for this class in cached libraries')
-  await see(page, 'This class was not found')
+  await seeEmpty(page, 'class')
   await checkPage(page, 'class-not-found')
   await page.goto(`${server.url}/console/sources/com.acme/money/0.1`)
   await see(page, 'maven-source-plugin')

@@ -4,7 +4,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
 import { jarOf } from '../support/fixture/jar.ts'
 import { press } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, openConsole, see, seeEmpty } from './fixture.ts'
 import { deploy, deploySample, LEDGER, ledgerJar, pomOf, stemOf } from './sample.ts'
 
 const LEDGER_PAGE = '/artifacts/com.acme.payments/ledger-client'
@@ -61,7 +61,7 @@ test('finds by a pasted dependency, a checksum and a class', async () => {
     await page.locator(`[data-result][href$="/${found}"]`).waitFor()
   }
   await page.getByRole('searchbox').fill('100% &unknown#')
-  await see(page, 'Nothing found')
+  await seeEmpty(page, 'found')
   await page.reload()
   expect(await page.getByRole('searchbox').inputValue()).toBe('100% &unknown#')
 })
@@ -93,7 +93,7 @@ test('lists versions in order, and follows dependencies both ways', async () => 
   await expect
     .poll(() => firstColumnOf(page, 'Versions'))
     .toEqual(['2.1.0', '2.0.0', '2.0.0-rc1', '1.10.0', '1.9.3', '1.2.0'])
-  await see(page, 'an administrator can also allow downloads from an upstream')
+  await see(page, 'administrator', 'allow', 'upstream')
   await page.getByRole('link', { name: '1.10.0' }).click()
   await see(page, 'latest is 2.1.0')
   await page.getByRole('link', { name: 'Used by' }).click()
@@ -233,9 +233,9 @@ test('shows and offers a reader only what the token allows', { tags: ['ci'] }, a
     .allTextContents()
   expect(links).toEqual(['Home', 'Browse', 'Findings', 'Build errors', 'My tokens', 'Manual'])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
-  await see(page, 'This artifact was not found')
+  await seeEmpty(page, 'artifact')
   await page.goto(`${admin.url}/console/upload`)
-  await see(page, 'auditor does not have permission to view this page')
+  await seeEmpty(page, 'auditor', 'permission')
 })
 
 async function drop(page, files: Record<string, Buffer | string>): Promise<void> {

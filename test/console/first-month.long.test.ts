@@ -4,7 +4,7 @@ import { LOG4J, LOG4SHELL } from '../maven/advisories/osv/osv.ts'
 import { Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
 import { jarOf } from '../support/fixture/jar.ts'
 import { fill, follow, press, rows, signIn, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see } from './fixture.ts'
 import { deploy, pomOf, stemOf } from './sample.ts'
 
 let admin: Actor
@@ -26,7 +26,7 @@ test('releasing the fix clears a finding, and an unchecked jar never looks clean
   await deploySlice(node, 'releases', 'com.acme:shop:1.0', `${LOG4J}:2.14.1`)
   await indexed(node)
   const page = await open('/')
-  await see(page, 'no advisories are loaded')
+  await see(page, 'no advisories', 'loaded')
   await node.load(LOG4SHELL)
   await page.reload()
   await follow(page, '1 vulnerable library')
@@ -36,14 +36,14 @@ test('releasing the fix clears a finding, and an unchecked jar never looks clean
   await deploy(admin, 'com.acme:cut:1', { '.jar': (await jarOf([], [])).subarray(0, 40) })
   await indexed(node)
   await page.reload()
-  await see(page, 'No open findings are known')
-  await see(page, 'Not everything was checked.')
+  await see(page, 'no open', 'findings')
+  await page.locator('.caveats strong').first().waitFor()
   expect(await page.locator('.card, .notice').count()).toBe(0)
   await checkPage(page, 'findings-cleared')
   await follow(page, 'All versions')
   await follow(page, 'CVE-2021-44228')
-  await see(page, 'Found in 1 hosted artifact.')
-  await see(page, 'Not everything was checked.')
+  await see(page, '1 hosted artifact')
+  await page.locator('.caveats strong').first().waitFor()
   expect(await page.locator('.empty').count()).toBe(0)
 })
 
@@ -136,12 +136,13 @@ test("a user's page has her grants, tokens and activity", async () => {
 test('the first grant of a new group clears the warning that it has none', async () => {
   const page = await open('/access/users')
   await submit(page, 'Add user', { Name: 'eve', 'Member of': 'testers' })
-  await see(page, 'permissions are granted to testers')
+  const ungranted = mention('no permissions', 'to testers')
+  await see(page, ungranted)
   await press(page, 'Done')
   await press(page, 'Grant')
   await see(page, 'group:testers may now')
   await checkPage(page, 'users-granted')
-  expect(await textOf(page)).not.toContain('permissions are granted to testers')
+  expect(await textOf(page)).not.toMatch(ungranted)
 })
 
 test('a rotation shows the new secret', async () => {
@@ -156,9 +157,9 @@ test('Home names a token that expires, whose rotation can keep the old secret', 
   const weekly = await admin.createToken('weekly --role read --expires 7d')
   const travel = await dana.createToken('travel --expires 7d')
   for (const each of [weekly, travel]) await each.get('/api/v1/me')
-  await see(await open('/', travel), 'the token travel expires in')
+  await see(await open('/', travel), 'token travel', 'expires')
   const home = await open('/')
-  await see(home, 'the token weekly expires in')
+  await see(home, 'token weekly', 'expires')
   await checkPage(home, 'home-expiring-token')
   const page = await open('/access/tokens')
   await submit(page, 'Rotate token weekly', { 'The old secret stops working': 'In an hour' })
@@ -191,19 +192,19 @@ test('a 403 is explained for the denied token, whose permissions other users do 
   const [page, hers] = [await open('/why'), await open('/why', ide)]
   for (const each of [page, hers]) {
     await explain(each, error)
-    await see(each, 'The token ci was not allowed to deploy org.partner:sdk in releases.')
+    await see(each, 'token ci', 'not allowed', 'deploy org.partner:sdk', 'releases')
   }
-  await see(page, 'Current permissions: deploy com.hidden.')
+  await see(page, 'permissions', 'deploy com.hidden')
   await checkPage(page, 'why-denied')
   expect(await textOf(hers)).not.toContain('com.hidden')
   await admin.ok('grant token:ci deploy --group org.partner')
   await explain(page, error)
-  await see(page, 'This is now allowed by the grant to token:ci.')
+  await see(page, 'now allowed', 'token:ci')
   const unlimited = await dana.createToken('desktop --role deploy')
   await explain(page, await failedDeploy(unlimited, 'org.partner:sdk:1'))
-  await see(page, /Current permissions: .*deploy com.acme/)
+  await see(page, 'permissions:', 'deploy com.acme')
   await explain(hers, await failedDeploy(ide, 'com.acme:sdk:1'))
-  await see(hers, 'The build used the token ide of user:dana, which has only the role read.')
+  await see(hers, 'token ide', 'user:dana', 'role read')
 })
 
 test('a 409 names who deployed the release, and a 404 lists nearby versions', async () => {
@@ -211,7 +212,7 @@ test('a 409 names who deployed the release, and a 404 lists nearby versions', as
   await deploy(build, 'com.acme:cart:1.2.0', { '.jar': 'a', '.pom': pomOf('com.acme:cart:1.2.0') })
   const page = await open('/why')
   await explain(page, await failedDeploy(admin, 'com.acme:cart:1.2.0'))
-  await see(page, 'dana already deployed cart-1.2.0.jar to releases')
+  await see(page, 'dana', 'deployed', 'cart-1.2.0.jar', 'releases')
   await explain(page, 'Could not find artifact com.acme:cart:jar:1.20')
   await follow(page, '1.2.0')
   await page.getByRole('heading', { name: 'cart 1.2.0' }).waitFor()

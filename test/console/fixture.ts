@@ -1,7 +1,7 @@
 /** Chromium for the tests of the console. Import it into files that are called `*.long.test.ts`. */
 import { join } from 'node:path'
 import axe from 'axe-core'
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
 import { afterEveryFile } from '../support/fixture/cleanup.ts'
 import { launchChromium } from './chromium.ts'
@@ -73,10 +73,34 @@ export async function openConsole(url: string, path = '/', options: Options = {}
   return page
 }
 
-/** Waits until some element shows the text. */
-export function see(page: Page, text: string | RegExp): Promise<void> {
-  return page.getByText(text).filter({ visible: true }).first().waitFor()
+/** The most characters between two parts of one message. */
+const GAP_MAX = 100
+
+/** Matches a message by its data and keywords, in this order, whatever words are between them. */
+export function mention(...parts: string[]): RegExp {
+  return new RegExp(parts.map(RegExp.escape).join(`.{0,${GAP_MAX}}`), 'is')
 }
+
+const waitForFirst = (found: Locator) => found.filter({ visible: true }).first().waitFor()
+
+/** Waits until some element shows the text, or a message with these parts. */
+export function see(page: Page | Locator, text: string | RegExp, ...more: string[]): Promise<void> {
+  return waitForFirst(page.getByText(more.length === 0 ? text : mention(text, ...more)))
+}
+
+const seeIn =
+  (selector: string) =>
+  (page: Page | Locator, ...parts: string[]) =>
+    waitForFirst(page.locator(selector, { hasText: mention(...parts) }))
+
+/** Waits for an error with these parts. */
+export const seeAlert = seeIn('[role=alert]')
+
+/** Waits for the confirmation of an action, with these parts. */
+export const seeToast = seeIn('.toasts p')
+
+/** Waits for the placeholder of an empty list or a missing page, with these parts. */
+export const seeEmpty = seeIn('.empty')
 
 /**
  * Checks the page as it is, in light on a desktop and in dark on a phone: axe finds nothing

@@ -37,9 +37,8 @@ test('a cached version names the newest, and has only its own findings', async (
   const page = await open('/artifacts/org.lib/text/2.0?tab=findings')
   await see(page, 'newest is 2.1')
   await rows(page, 'Findings in 2.0', '2.0 → 2.1', 'X-own').waitFor()
-  expect(await page.locator('main').innerText()).not.toMatch(
-    /X-optional|Not everything was checked/,
-  )
+  expect(await page.locator('main').innerText()).not.toContain('X-optional')
+  expect(await page.locator('.caveats strong').count()).toBe(0)
   await checkPage(page, 'library-findings')
 })
 
@@ -51,9 +50,9 @@ test('the page of a BOM is complete while the upstream hangs', async () => {
   })
   const page = await open('/artifacts/org.lib/lib-bom')
   await see(page, '<scope>import</scope>')
-  await see(page, 'Looking for newer versions')
+  await see(page, 'looking', 'newer')
   await rows(page, 'Newest, cached and used versions', 'yes').waitFor()
   fail()
-  await see(page, 'Newer versions may exist')
+  await see(page, 'newer', 'may exist')
   await checkPage(page, 'library-unreachable')
 })

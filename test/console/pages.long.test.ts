@@ -3,10 +3,10 @@ import { expect, test } from 'vitest'
 import { Actor } from '../node/access/fixture.ts'
 import { startServer } from '../support/fixture/server.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see } from './fixture.ts'
 import { deploy, deploySample, pomOf, stemOf } from './sample.ts'
 
-async function visit(page, url: string, pages: Record<string, readonly [string, string]>) {
+async function visit(page, url: string, pages: Record<string, readonly [string, string | RegExp]>) {
   for (const [name, [path, text]] of Object.entries(pages)) {
     await page.goto(`${url}/console${path}`)
     await see(page, text)
@@ -17,12 +17,12 @@ async function visit(page, url: string, pages: Record<string, readonly [string, 
 test('an empty node says on each page what to do next', async () => {
   const { url } = await startServer()
   await visit(await openConsole(url, '/', { refusals: [404] }), url, {
-    'home-empty': ['/', 'No artifacts yet'],
+    'home-empty': ['/', 'No artifacts'],
     'search-empty': ['/search?q=app', 'Nothing found'],
     'browse-empty': ['/browse', 'Nothing is here'],
     'upload-empty': ['/upload', 'Drop a jar here'],
-    'artifact-missing': ['/artifacts/com.acme/app', 'This artifact was not found'],
-    'not-found': ['/nowhere/at/all', 'This page does not exist'],
+    'artifact-missing': ['/artifacts/com.acme/app', mention('artifact', 'not found')],
+    'not-found': ['/nowhere/at/all', mention('page', 'not exist')],
     api: ['/api?filter=blueprint', '/api/v1/blueprints'],
   })
 })
@@ -56,7 +56,7 @@ test('long names and long lists fit, and come page by page', async () => {
     dependencies: [`${path}?tab=dependencies`, 'module-24'],
     'used-by': [`${path}?tab=used-by`, 'module-0'],
     browse: ['/browse/com/acme', 'payments'],
-    'tokens-of-token': ['/tokens', 'You are signed in with a token'],
+    'tokens-of-token': ['/tokens', mention('signed in', 'token')],
   })
   for (const [name, list] of [
     ['versions', `${path}?tab=versions`],

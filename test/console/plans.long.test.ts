@@ -1,12 +1,14 @@
 /** A second client changes the state between a preview in the browser and its confirmation. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { beforeAll, expect, test } from 'vitest'
+import { OUTDATED_PLAN } from '../../src/base/confirm-plan.ts'
 import { writeJar } from '../cli/fixture.ts'
 import { type Actor, pomPath, startCompany } from '../node/access/fixture.ts'
 import { fill, press, rows } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see } from './fixture.ts'
 
 let admin: Actor
 
@@ -24,7 +26,7 @@ const statusOf = (artifact: string) => admin.status(`releases/${pomPath(artifact
 async function confirmOutdated(page: Page, newPlan: string | RegExp): Promise<void> {
   const dialog = page.getByRole('dialog')
   await dialog.locator('[type=submit]').click()
-  await see(dialog, 'something has changed since the preview')
+  await see(dialog, OUTDATED_PLAN.detail)
   await see(dialog, newPlan)
 }
 
@@ -77,7 +79,7 @@ test('a stage that has gained a module is not dropped unseen', async () => {
   await confirmOutdated(page, 'deletes 2 files of 2 modules')
   expect((await admin.json(`stage show ${id}`)).state).toBe('open')
   await confirm(page)
-  await see(page, 'admin has dropped it')
+  await see(page, 'admin', 'dropped')
 })
 
 test('rules are not saved once they would remove more than their preview', async () => {
@@ -87,9 +89,9 @@ test('rules are not saved once they would remove more than their preview', async
   await page.locator('[name=keepVersions]').fill('1')
   await press(page, 'Preview')
   await press(page, 'Save rules')
-  await see(page, 'would currently remove 0 versions')
+  await see(page, 'currently', '0 versions')
   await admin.send('PATCH', '/api/v1/repositories/ruled', '{"keepAge":null}', JSON_TYPE)
-  await confirmOutdated(page, 'would currently remove 2 versions')
+  await confirmOutdated(page, mention('currently', '2 versions'))
   const stored = async () =>
     (await admin.json('repo list')).repositories.find(({ name }) => name === 'ruled').keepVersions
   expect(await stored()).toBe(9)
@@ -181,18 +183,18 @@ test('a promotion and a deletion do not affect a version that was not shown', as
   const options = { token: admin.token, refusals: [404, 409] }
   const page = await openConsole(admin.url, '/applications/cart', options)
   await press(page, 'Promote')
-  await see(page, 'revision 2 (com.run:cart:2), gradually replaces revision 1 (com.run:cart:1)')
+  await see(page, 'revision 2 (com.run:cart:2)', 'revision 1 (com.run:cart:1)')
   await applyCanary('cart:3')
-  await confirmOutdated(page, 'revision 3 (com.run:cart:3), gradually')
+  await confirmOutdated(page, 'revision 3 (com.run:cart:3)')
   expect(await artifactsOf('cart')).toEqual(['com.run:cart:1'])
   await checkPage(page, 'promote-outdated')
   await confirm(page)
   await expect.poll(() => artifactsOf('cart')).toEqual(['com.run:cart:3'])
 
   await press(page, 'Delete')
-  await see(page, 'All instances of revision 3 (com.run:cart:3) stop')
+  await see(page, 'revision 3 (com.run:cart:3)', 'stop')
   await apply('cart', 'cart:4')
-  await confirmOutdated(page, 'All instances of revision 4 (com.run:cart:4) stop')
+  await confirmOutdated(page, mention('revision 4 (com.run:cart:4)', 'stop'))
   expect(await artifactsOf('cart')).toEqual(['com.run:cart:4'])
   await checkPage(page, 'delete-outdated')
   await confirm(page)
@@ -208,7 +210,7 @@ test('a new application inherits from a deleted one only after its checkbox is s
   await press(page, 'Apply blueprint')
   await fill(page, { Blueprint: blueprintOf('heir', 'heir:1') })
   await press(page, 'Check')
-  await see(page, 'If this is the same application, select the matching checkbox')
+  await see(page, 'same application', 'checkbox')
   await checkPage(page, 'apply-inherits')
   await page.getByLabel('Inherit what is left').check()
   await press(page, 'Check')

@@ -8,7 +8,7 @@ import { jarOf } from '../support/fixture/jar.ts'
 import { startServer } from '../support/fixture/server.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 import { chooseFiles, fill, press, signIn, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see } from './fixture.ts'
 import { pomOf, stemOf } from './sample.ts'
 
 let admin: Actor
@@ -75,48 +75,38 @@ describe('uploads', () => {
       'report-tool-2.0.jar',
       jarWith(['org.lib:text:1.9']),
       {},
-      'org.lib:text, which does not match its file name',
+      mention('org.lib:text', 'file name'),
     ],
     [
       'text.jar',
       jarWith(['org.lib:text:1.9']),
       {},
-      'builds currently get org.lib:text:1.9 from the proxy central',
+      mention('builds', 'org.lib:text:1.9', 'proxy central'),
     ],
     [
       'bundle-1.jar',
       jarWith(['org.a:a:1', 'org.b:b:1']),
       {},
-      '2 Maven projects, and none matches its file name',
+      mention('2 Maven projects', 'file name'),
     ],
     [
       'orphan-1.jar',
       jarWith(['org.x:orphan:1'], LOST_PARENT),
       {},
-      'builds may be unable to use the POM of org.x:orphan:1',
+      mention('builds', 'POM of org.x:orphan:1'),
     ],
-    [
-      'four-1.jar',
-      jarWith(['org.x:four:1'], '<parent/>'),
-      {},
-      'its <parent> is missing coordinates',
-    ],
-    ['other-1.jar', jarWith(['org.x:other:1']), { Version: '2' }, 'the jar has version 1, not 2'],
-    ['typo.jar', jarWith(['org.x:typo:1-snapshot']), {}, '1-snapshot is a release'],
-    [
-      'alone-1.pom',
-      pomOf('org.x:alone:1'),
-      {},
-      'has packaging jar, but the jar file is missing from releases',
-    ],
+    ['four-1.jar', jarWith(['org.x:four:1'], '<parent/>'), {}, mention('<parent>', 'coordinates')],
+    ['other-1.jar', jarWith(['org.x:other:1']), { Version: '2' }, mention('version 1', 'not 2')],
+    ['typo.jar', jarWith(['org.x:typo:1-snapshot']), {}, mention('1-snapshot ', 'a release')],
+    ['alone-1.pom', pomOf('org.x:alone:1'), {}, mention('packaging jar', 'missing', 'releases')],
     [
       'docs-1-sources.jar',
       jarWith([]),
       { Group: 'org.x', Artifact: 'docs', Version: '1' },
-      'it has no POM yet',
+      mention('has no POM'),
     ],
-    ['page-1.jar', '<html>Sign in</html>', undefined, 'page-1.jar is not a jar'],
-    ['page-1.pom', '<html>Sign in</html>', undefined, 'page-1.pom is not a POM'],
+    ['page-1.jar', '<html>Sign in</html>', undefined, mention('page-1.jar', 'not a jar')],
+    ['page-1.pom', '<html>Sign in</html>', undefined, mention('page-1.pom', 'not a POM')],
   ])('%s is not stored without a word', async (name, content, fields, warning) => {
     const page = await open('/upload')
     const uploads = []
@@ -133,7 +123,7 @@ describe('uploads', () => {
     const flags = Object.entries(fields ?? {}).map(
       ([label, value]) => ` --${label.toLowerCase()} ${value}`,
     )
-    expect(await runOnTerminal(admin, `deploy ${name}${flags.join('')}`)).toContain(warning)
+    expect(await runOnTerminal(admin, `deploy ${name}${flags.join('')}`)).toMatch(warning)
   })
 })
 
@@ -150,10 +140,10 @@ test('an upload with warnings succeeds after a confirmation', async () => {
 test('an upload doubts a shaded jar, rejects a property, and can replace its POM', async () => {
   const page = await open('/upload')
   await chooseFiles(page, { 'vendor.jar': await jarWith(['org.x:inner:1'], LOST_PARENT) })
-  await see(page, 'org.x:inner, which does not match its file name')
+  await see(page, 'org.x:inner', 'file name')
   await fill(page, { Group: 'org.x', Artifact: 'inner', Version: `\${v}` })
   await press(page, 'Upload')
-  await see(page, 'Replace the property with its value')
+  await see(page, 'property', 'value')
   await fill(page, { Version: '1' })
   await press(page, 'Use a plain POM instead')
   await press(page, 'Upload')
@@ -163,21 +153,21 @@ test('an upload doubts a shaded jar, rejects a property, and can replace its POM
 
 describe("an administrator's own access", () => {
   test.each([
-    ['user remove olga', 'users', 'Remove user olga', {}, 'this is your own account'],
-    ['user reset olga', 'users', 'Reset user olga', {}, 'need the new link to sign in again'],
+    ['user remove olga', 'users', 'Remove user olga', {}, mention('your own account')],
+    ['user reset olga', 'users', 'Reset user olga', {}, mention('new link', 'sign in again')],
     [
       'user set olga --member-of qa',
       'users',
       'Groups of olga',
       { 'Member of': 'qa' },
-      'removes your own administrator permission',
+      mention('your own', 'administrator'),
     ],
     [
       'access revoke group:admins admin',
       'grants',
       'Revoke the grant to group:admins',
       {},
-      'removes your own administrator permission',
+      mention('your own', 'administrator'),
     ],
   ])('%s needs a confirmation', async (command, tab, button, fields, warning) => {
     const page = await open(`/access/${tab}`, olgasToken)
@@ -185,7 +175,7 @@ describe("an administrator's own access", () => {
     await fill(page, fields)
     await page.locator('dialog [type=submit]').click()
     await see(page, warning)
-    expect(await runOnTerminal(olga, command)).toContain(warning)
+    expect(await runOnTerminal(olga, command)).toMatch(warning)
     expect(await olga.ok('whoami')).toContain('administer')
   })
 })
@@ -210,70 +200,69 @@ test.each([
     '/repositories',
     'Add repository',
     { Name: 'a2', Type: 'hosted' },
-    'This repository is a member of the group public',
+    mention('member of', 'group public'),
   ],
   [
     'repo add b1 --size 1GB',
     '/repositories',
     'Add repository',
     { Name: 'b2', Type: 'cache', Size: '1GB' },
-    "can inject code into other users' builds",
+    mention('inject', 'builds'),
   ],
   [
     'token create c1',
     '/access/tokens',
     'Create token',
     { Name: 'c2' },
-    'cluster token, not a personal token',
+    mention('cluster token', 'not a personal'),
   ],
   [
     'token create d1 --group com.acme',
     '/access/tokens',
     'Create token',
     { Name: 'd2', 'Maven groups': 'com.acme' },
-    'scope also limits what it can read',
+    mention('scope', 'limits', 'read'),
   ],
   [
     'user add e1',
     '/access/users',
     'Add user',
     { Name: 'e2' },
-    'can still read, deploy and delete without a token',
+    mention('read, deploy and delete', 'without'),
   ],
-  ['user add f1', '/access/users', 'Add user', { Name: 'f2' }, 'If the user is on another machine'],
+  ['user add f1', '/access/users', 'Add user', { Name: 'f2' }, mention('user', 'another machine')],
   [
     'user add g1 --member-of admnis',
     '/access/users',
     'Add user',
     { Name: 'g2', 'Member of': 'admnis' },
-    'no permissions are granted to admnis',
+    mention('no permissions', 'admnis'),
   ],
   [
     'grant user:olga read',
     '/access/grants',
     'Add grant',
     { Who: 'user:olga' },
-    'can still read, deploy and delete without a token',
+    mention('read, deploy and delete', 'without'),
   ],
   [
     'block org.h:h:1 --reason bad',
     '/blocks',
     'Add block',
     { 'What to block': 'org.h:h:2', Reason: 'bad' },
-    'Existing copies are not removed',
+    mention('copies', 'not removed'),
   ],
 ])('%s succeeds with a warning', async (command, path, button, fields, warning) => {
   const page = await open(path)
   await submit(page, button, fields)
   await see(page, warning)
-  expect(await runOnTerminal(admin, command)).toContain(warning)
+  expect(await runOnTerminal(admin, command)).toMatch(warning)
 })
 
 test('a new member of a group names the readers who would not get it', async () => {
   await admin.ok('grant group:partners read --repository releases')
   for (const name of ['one', 'two']) await admin.ok(`repo add ${name} --members releases`)
-  const warning =
-    /group:partners cannot read staging, but can read the other repositories in the group \w+/
+  const warning = mention('group:partners', 'cannot read staging', 'group')
   expect(await runOnTerminal(admin, 'repo set one --members releases,staging')).toMatch(warning)
   const page = await open('/repositories/two')
   await submit(page, 'Edit settings', { Members: 'staging' })
@@ -283,8 +272,8 @@ test('a new member of a group names the readers who would not get it', async () 
 })
 
 test('a delete never guesses the repository', async () => {
-  const warning = 'is in releases and staging: choose one'
-  expect(await runOnTerminal(admin, 'delete com.acme:twice:1')).toContain(warning)
+  const warning = mention('releases and staging', 'choose')
+  expect(await runOnTerminal(admin, 'delete com.acme:twice:1')).toMatch(warning)
   const page = await open('/artifacts/com.acme/twice/1')
   await press(page, 'Delete')
   await see(page, warning)
@@ -305,7 +294,7 @@ test('Home has the findings of doctor, and closes an open server with one button
 
   await press(page, 'Require sign-in')
   await press(page.getByRole('dialog'), 'Require sign-in')
-  await see(page, 'every request needs a token')
-  await see(page, 'These settings read your token from the environment variable')
+  await see(page, 'every request', 'token')
+  await see(page, 'token', 'environment variable')
   expect(await new Actor(url).deploy('com.acme:app:1')).toBe(401)
 })

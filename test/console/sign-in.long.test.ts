@@ -6,7 +6,7 @@ import { Actor, startCompany } from '../node/access/fixture.ts'
 import { startProvider } from '../node/access/openid-provider.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { rows } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, openConsole, see, seeAlert, seeEmpty } from './fixture.ts'
 
 test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {
   const { admin } = await startCompany()
@@ -14,7 +14,7 @@ test('asks for a token, refuses a wrong one, and asks again when it is revoked',
   const page = await openConsole(admin.url, '/', { refusals: [401] })
   await page.getByLabel('Token').fill('aether_wrong')
   await page.keyboard.press('Enter')
-  await see(page, 'This token is not valid')
+  await seeAlert(page, 'token', 'valid')
   await checkPage(page, 'sign-in')
 
   await page.getByLabel('Token').fill(` ${token} `)
@@ -36,7 +36,7 @@ test('a link signs one browser in as an administrator, until it signs out', asyn
   expect(page.url()).toBe(`${admin.url}/console/`)
 
   const late = await openConsole(admin.url, path, { refusals: [403] })
-  await see(late, 'A link works once')
+  await see(late, 'link', 'once')
   await checkPage(late, 'sign-in-link-used')
   await late.goto(await admin.ok('console'))
   await see(late, 'First steps')
@@ -103,7 +103,7 @@ test('a local user is added, sets and changes her password, and is reset and rem
   await page.getByLabel('New password').fill('first password')
   await page.getByLabel('Confirm password').fill('first passwort')
   await page.keyboard.press('Enter')
-  await see(page, 'The new passwords do not match')
+  await seeAlert(page, 'passwords', 'match')
   await checkPage(page, 'set-password')
   await page.getByLabel('Confirm password').fill('first password')
   await page.keyboard.press('Enter')
@@ -115,7 +115,7 @@ test('a local user is added, sets and changes her password, and is reset and rem
     await page.getByLabel(label).fill('second password')
   }
   await page.keyboard.press('Enter')
-  await see(page, 'Your password has been changed')
+  await see(page, 'password', 'changed')
   await checkPage(page, 'own-password')
   await page.getByRole('button', { name: 'Sign out' }).click()
   await page.getByLabel('User name').fill('ann')
@@ -127,14 +127,14 @@ test('a local user is added, sets and changes her password, and is reset and rem
   await users.getByRole('button', { name: 'Groups of ann' }).click()
   await users.getByLabel('Member of').fill('developers, Release Managers')
   await confirm('Save')
-  await see(users, 'no permissions are granted to Release Managers')
+  await see(users, 'no permissions', 'Release Managers')
   await users.getByRole('button', { name: 'Reset user ann' }).click()
   await confirm('Reset')
   await confirm('Done')
   expect((await admin.json('user list')).users).toMatchObject([{ name: 'ann', tokens: [] }])
   await users.getByRole('button', { name: 'Remove user ann' }).click()
   await confirm('Remove')
-  await see(users, 'There are no users')
+  await seeEmpty(users, 'users')
 })
 
 /** A proxy that serves the node below `/tools/maven`, and removes that without telling it. */

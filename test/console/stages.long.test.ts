@@ -50,7 +50,7 @@ test('lists stages with their checks, and publishes or drops them', async () => 
   await follow(page, clean)
   await rows(page, 'Modules', 'com.shop:m1:1.0').waitFor()
   await submit(page, `Drop stage ${clean}`)
-  await see(page, 'ci has dropped it')
+  await see(page, /\bci .*dropped/)
   await follow(page, 'Stages')
   await rows(page, 'Stages', faulty, 'published').waitFor()
   await rows(page, 'Stages', clean, 'dropped').waitFor()

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { follow, rows } from './admin-fixture.ts'
 import { FillingNode } from './filling-node.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see } from './fixture.ts'
 
 test('a new node claims no growth', async () => {
   const { url, token } = await startServer()
   const page = await openConsole(url, '/storage', { token })
-  await see(page, 'Growth is shown after 6 hours')
+  await see(page, 'growth', '6 hours')
   await rows(page, 'Disks', 'not known yet').waitFor()
   await checkPage(page, 'storage-empty')
 })
@@ -22,7 +22,7 @@ test('an administrator sees what fills the disk, and reaches each remedy', async
   await page.getByRole('img', { name: 'Content by type' }).locator('canvas').waitFor()
   await checkPage(page, 'storage')
   const remedies = {
-    'Clean up snapshots': 'Rules select the versions and raw files to keep',
+    'Clean up snapshots': mention('rules', 'versions', 'keep'),
     'Purge trash': 'Empty the trash',
     'Review com.acme:billing': '2.0-SNAPSHOT',
   }

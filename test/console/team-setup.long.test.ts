@@ -13,7 +13,7 @@ import { Upstream } from '../support/fixture/upstream.ts'
 import { missingMaven, run } from '../system/clients/maven.ts'
 import { GREETING, pomOf } from '../system/clients/spring.ts'
 import { fill, follow, press, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see, seeToast } from './fixture.ts'
 import { shownSecret } from './proxied-company.ts'
 
 const isSkipped = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
@@ -21,7 +21,7 @@ const isSkipped = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CL
 /** As in the suite of the real clients. The first run also downloads Spring Boot. */
 const TWO_BUILDS_MS = 10 * 60_000
 
-const BYPASS_WARNING = 'This server has no proxy named central that you can read'
+const BYPASS_WARNING = mention('no proxy', 'central', 'read')
 
 const MAVEN_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
 
@@ -90,7 +90,7 @@ test.skipIf(isSkipped)(
     })
     const lead = await openConsole(url, '/', { token })
     await see(lead, 'First steps')
-    await see(lead, 'No problems found besides the open first steps')
+    await see(lead, 'no problems', 'first steps')
     expect(await lead.getByText('no backup has been created').count()).toBe(0)
     await checkPage(lead, 'team-first-steps')
 
@@ -109,17 +109,17 @@ test.skipIf(isSkipped)(
     await confirm(lead, 'Add')
     const link = await shownSecret(lead)
     await confirm(lead, 'Done')
-    await see(lead, 'group:developers has no grant yet')
+    await see(lead, 'group:developers', 'no grant')
     await checkPage(lead, 'team-grant')
     await confirm(lead, 'Grant')
     await see(lead, 'group:developers may now deploy')
 
     await follow(lead, 'Home')
     await press(lead, 'Preview rules')
-    await see(lead, 'These rules would move 0 versions')
+    await see(lead, 'move', '0 versions')
     await checkPage(lead, 'team-snapshot-rules')
     await confirm(lead, 'Save rules')
-    await see(lead, 'Saved the cleanup rules of snapshots')
+    await seeToast(lead, 'rules', 'snapshots')
 
     await follow(lead, 'Set up backups')
     await see(lead, 'to another machine')
@@ -127,7 +127,7 @@ test.skipIf(isSkipped)(
     const command = await lead.locator('pre').first().innerText()
     const admin = new Actor(url, token, cwd)
     await admin.ok(command.replace('sudo aether ', '').replace('/mnt', temporaryDirectory()))
-    await see(lead, `Copy the key ${join(cwd, 'backup.key')} to another machine`)
+    await see(lead, join(cwd, 'backup.key'), 'another machine')
     await checkPage(lead, 'team-backups')
 
     const ann = await openConsole(url, link.split('/console')[1], { refusals: [401] })
@@ -197,6 +197,6 @@ test('the form hides a URL with credentials, and grants nothing on another proxy
 
   await fill(page, { Name: 'vendor', URL: upstream.url })
   await confirm(page, 'Add')
-  await see(page, 'choose Edit settings, and fill in Upstream credentials')
+  await see(page, 'Edit settings', 'Upstream credentials')
   expect(JSON.parse((await admin.get('/api/v1/grants')).text).grants).toEqual([])
 })

@@ -31,7 +31,7 @@ test('folds and filters a tree of 3,000 nodes, and renders only a page of it', a
   await page.getByLabel('Dependencies of module-99').press('Enter')
   await expect.poll(() => lines.count()).toBe(129)
   await page.getByLabel('Filter by name').pressSequentially('library-1490')
-  await see(page, 'module-99 1 asks for 1.1, but 1.0 wins because module-98 1 declares it first')
+  await see(page, 'module-99 1', '1.1', '1.0', 'module-98 1', 'first')
   await page.reload()
   await see(page, 'omitted for 1.0')
   expect(await lines.count()).toBe(4)
@@ -44,7 +44,7 @@ test('shows the direct dependencies of a tree that is too large', async () => {
   await deploy(admin, 'com.acme:all:1', { '.pom': pomOf('com.acme:all:1', '', libraries) })
   await deploy(admin, APP, { '.pom': pomOf(APP, '', ['com.acme:all:1']) })
   const { page, lines } = await openApp(admin, 'dependencies', [400])
-  await see(page, /Only direct dependencies.*more than 2000/)
+  await see(page, /direct dependencies.*\b2000\b/)
   expect(await lines.count()).toBe(1)
 })
 

@@ -10,7 +10,7 @@ import { freePort } from '../support/fixture/port.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 import { Arena } from '../system/nemesis/arena.ts'
 import { chooseFiles, fill, follow, press, rows, signIn, submit } from './admin-fixture.ts'
-import { checkPage, openConsole, see } from './fixture.ts'
+import { checkPage, mention, openConsole, see, seeAlert } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
 
 let company: Awaited<ReturnType<typeof startCompany>>
@@ -40,7 +40,7 @@ describe('the repository', () => {
     await see(page, 'Stored 1 file in releases')
     await see(page, '<classifier>all</classifier>')
     await upload(first)
-    await see(page, 'releases already has the same 1 file')
+    await see(page, 'releases', 'already', '1 file')
     await upload(second)
     expect(await page.getByRole('alert').locator('strong').textContent()).not.toContain(':')
 
@@ -66,7 +66,7 @@ describe('the repository', () => {
     const page = await open('/repositories/tidy')
     await page.locator('[name=keepVersions]').fill('')
     await press(page, 'Preview')
-    await see(page, 'These rules would move 0 versions')
+    await see(page, 'move', '0 versions')
     await submit(page, 'Save rules')
     const { repositories } = await admin.json('repo list')
     expect(repositories.find(({ name }) => name === 'tidy').keepVersions).toBeUndefined()
@@ -81,7 +81,7 @@ describe('the repository', () => {
     await fill(page, { Reason: 'broken' })
     await press(page.getByRole('dialog'), 'Block')
     await press(page, 'Unblock com.acme:risky:2.5')
-    await see(page, 'These stay blocked: com.acme:risky:[1,2).')
+    await see(page, 'stay', 'com.acme:risky:[1,2)')
   })
 
   test('offers the neighbours of a missing version among more than a thousand', async () => {
@@ -103,7 +103,9 @@ describe('the repository', () => {
     await admin.ok(`repo add partner --url ${url}`)
     const page = await open('/repositories/partner')
     await press(page, 'Test connection')
-    const notice = page.locator('.card', { hasText: 'A test sends' }).locator('.notice')
+    const notice = page
+      .locator('.card', { has: page.getByRole('button', { name: 'Test connection' }) })
+      .locator('.notice')
     await notice.waitFor()
     await submit(page, 'Edit settings', { URL: `${url}/other` })
     await notice.waitFor({ state: 'detached' })
@@ -134,25 +136,25 @@ describe('the repository', () => {
 
 test('forms refuse wrong input in their own words', async () => {
   const page = await open('/tokens', [400, 404])
-  const refused = async (path: string, button: string, fields, text: string) => {
+  const refused = async (path: string, button: string, fields, ...parts: string[]) => {
     await page.goto(`${admin.url}/console${path}`)
     await press(page, button)
     await fill(page.getByRole('dialog'), fields)
     await page.getByRole('dialog').locator('[type=submit]').click()
-    await see(page, text)
+    await seeAlert(page, ...parts)
   }
-  await refused('/applications', 'Set secret', { Name: '..', Value: 'x' }, 'A name cannot be')
+  await refused('/applications', 'Set secret', { Name: '..', Value: 'x' }, 'name', 'cannot')
   const webhook = { name: 'chat', url: 'http://127.0.0.1:1/', repository: 'relases' }
   const json = { 'Content-Type': 'application/json' }
   const added = await admin.send('POST', '/api/v1/webhooks', JSON.stringify(webhook), json)
-  expect(added.text).toContain("There is no repository 'relases'")
+  expect(added.text).toMatch(mention('no repository', 'relases'))
 
   await addLocalUser(admin, 'eve')
   await page.goto(`${admin.url}/console/sign-in`)
   await signIn(page, 'eve')
   await page.waitForURL(/\/why$/)
   const token = { Name: 'long', 'Days until it expires': '99999' }
-  await refused('/tokens', 'New token', token, '“Days until it expires”: must be at most 100 years')
+  await refused('/tokens', 'New token', token, '“Days until it expires”', '100 years')
 })
 
 test('a viewer lands on the application, which shows its true revision and state', async () => {
@@ -205,7 +207,7 @@ test("long object names leave room for the other columns, and a quota's use is e
     await s3.putObject({ Bucket: 'pictures', Key, Body: 'a' })
   }
   const page = await open('/services/files')
-  await see(page, '256 bytes for each object')
+  await see(page, '256 bytes', 'object')
   await rows(page, 'Quotas and keys', 'store', '514 B').waitFor()
   await press(page, 'Browse')
   const lastColumn = page.getByRole('dialog').getByRole('columnheader', { name: 'Public' })
@@ -236,10 +238,10 @@ test('warns of instances on one node once there is another, until a restart spre
   const page = await openConsole(operator.url, '/cluster', { token, refusals: [503] })
   await submit(page, 'Add n2')
   await page.goto(`${operator.url}/console/applications/shop`)
-  await see(page, /All instances of web run on n1.*choose Restart for the slice/)
+  await see(page, /instances of web .* n1\b.*Restart/)
   await checkPage(page, 'application-sole-node')
   await submit(page, 'Restart slice web')
   await rows(page, 'Instances', 'n2', 'healthy').waitFor()
-  await page.getByText('All instances of web').waitFor({ state: 'detached' })
+  await page.getByText('instances of web').waitFor({ state: 'detached' })
   expect(await page.getByRole('button', { name: 'Roll back' }).count()).toBe(0)
 })

@@ -74,7 +74,7 @@ test('a finding leads to the applications that its fix would break', async () =>
   await see(page, 'Check upgrade')
   await checkPage(page, 'findings-upgrade')
   await follow(page, 'Check upgrade of cash to 2.0')
-  await see(page, '1 of 4 applications would break, 2 may break in a library, and 1 links.')
+  await see(page, '1 of 4', 'would break', '2 may break', '1 links')
   expect((await page.locator('h2').allTextContents()).slice(0, 3)).toEqual([
     'Dependents',
     'Libraries that may break',
@@ -93,7 +93,7 @@ test('a finding leads to the applications that its fix would break', async () =>
     'toDouble()',
   ).waitFor()
   await rows(page, 'Third-party jars that were not checked', 'lost', 'portal').waitFor()
-  await see(page, 'The changes below are from 1.4.')
+  await see(page, 'changes', 'from 1.4')
   await rows(page, 'Breaking changes', 'toDouble()', 'format()', 'times(int)').waitFor()
   await checkPage(page, 'compare-upgrade')
   await follow(page, 'portal 1')
@@ -112,7 +112,7 @@ test('a finding leads to the applications that its fix would break', async () =>
 test('a family of findings is checked as one upgrade, whose limits are in the manual', async () => {
   const page = await open('/findings')
   await page.getByRole('link', { name: 'Check together' }).first().click()
-  await see(page, 'Upgraded together with org.far:cart:2.0')
+  await see(page, 'together', 'org.far:cart:2.0')
   await rows(page, 'Dependents', 'kiosk', 'links').waitFor()
   await page.getByRole('link', { name: 'Limits of this check' }).click()
   await page.locator(':target', { hasText: 'What is not checked' }).waitFor()
@@ -132,7 +132,7 @@ test("a fat jar's dependencies lead to its contents", async () => {
   const jar = await jarOf([], [['BOOT-INF/lib/inner-1.jar', nested]])
   await deploy({ [name]: { '.jar': jar, '.pom': pomOf(name) } })
   const page = await open('/artifacts/com.acme/fat?tab=dependencies')
-  await see(page, 'This version bundles 1 library.')
+  await see(page, 'bundles', '1 library')
   await checkPage(page, 'tree-fat-jar')
   await follow(page, 'Show the contents')
   await rows(page, 'Libraries of 1', 'inner').waitFor()
