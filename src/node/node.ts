@@ -57,7 +57,7 @@ const STOP_DELAY_MESSAGE =
   'waiting for load balancers to notice that this node is not ready; ' +
   'send another signal to stop immediately'
 
-const READABLE_SECRET_MESSAGE =
+export const READABLE_SECRET_MESSAGE =
   "other users of this machine can read the cluster secret: restrict the file's permissions"
 
 /** A running node. */

@@ -84,7 +84,8 @@ test('a directory that cannot be copied keeps its previous copy, and is reported
   fs.writeFileSync(join(directory, 'orders'), 'second')
   fs.renameSync(directory, `${directory}-away`)
   const metrics = async () => (await fetch(`${source.server.url}/metrics`)).text()
-  const omission = /the changes since 20\S+ to the data directory shop.db.1 on \S+: it is missing/
+  // The time is that of the previous copy.
+  const omission = /\b20\d\d-\S+Z .*\bshop\.db\.1 .*missing/
   expect((await source.ok(`backup create ${backup}`)).stdout).toMatch(omission)
   expect((await source.run('doctor')).stdout).toMatch(omission)
   expect(await metrics()).toContain('\naether_backup_omissions 1')

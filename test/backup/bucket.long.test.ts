@@ -35,10 +35,10 @@ test('archived files are named, and the next backup copies them again', async ()
   const next = await startNode(node.home)
   for (const command of ['verify', 'restore']) {
     const { exitCode, stderr } = await next.run('backup', command, URL)
-    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/is archived.*restore-object/s)])
+    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/objects\/.*restore-object/s)])
   }
 
-  expect((await node.run('backup', 'create', URL)).stdout).toContain('2 files were in archive')
+  expect(await node.json('backup', 'create', URL)).toMatchObject({ archivedCount: 2 })
   await node.json('backup', 'verify', URL)
   const [first, second] = (await node.json('backup', 'list', URL)).backups
   await next.json('backup', 'restore', URL, first.id)
@@ -64,7 +64,10 @@ test('a restore names the store when that fails in the middle of an upload', asy
     return get(key)
   }
   const next = await startNode(node.home)
-  expect((await next.run('backup', 'restore', URL)).stderr).toContain(`cannot read from ${URL}`)
+  expect(await next.run('backup', 'restore', URL)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(new RegExp(`^aether: .*${URL}`, 'm')),
+  })
   objects.get = get
   provider.brokenDownloads = 2
   await next.json('backup', 'restore', URL)

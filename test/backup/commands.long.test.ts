@@ -1,4 +1,5 @@
 /** `aether backup` against single real nodes. */
+
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -18,7 +19,9 @@ import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { encodeContents } from '../../src/backup/contents.ts'
 import { concurrently } from '../../src/base/concurrently.ts'
+import { describeFileError } from '../../src/base/file-error.ts'
 import { partitionOf } from '../../src/cluster/map/index.ts'
+import { NEW_SERVER_HINT } from '../../src/node/backup/cluster-target.ts'
 import { aether } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../support/fixture/environment.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
@@ -118,7 +121,9 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
 
   // The restored server continues the directory of the old one.
   const { id } = await next.json('backup', 'create', 'out')
-  expect((await next.run('backup', 'verify', 'out')).stdout).toContain(`${id} is intact\n`)
+  expect((await next.json('backup', 'verify', 'out')).backups).toContainEqual(
+    expect.objectContaining({ id, damage: [], isKeyChecked: true }),
+  )
 })
 
 test('copies only what has changed, and keeps the newest backups', async () => {
@@ -238,7 +243,10 @@ test('resumes a backup and a restore that were killed', async () => {
     const second = await node.run('backup', 'create', directory)
     return second.exitCode === 1 && /\block\b/.test(second.stderr)
   })
-  expect((await node.run('backup', 'list', directory)).stderr).toContain('no complete backup')
+  expect(await node.run('backup', 'list', directory)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(`aether backup create ${directory}`),
+  })
   expect(await resume(node, 'create', '/blob?')).toBeLessThan(25)
   expect([...filesIn(join(directory, 'locks')), ...filesIn(join(directory, 'partial'))]).toEqual([])
 
@@ -247,7 +255,7 @@ test('resumes a backup and a restore that were killed', async () => {
   const chunks = join(next.server.data, 'chunks')
   await runAndKill(next, 'restore', '/restore/blob?', () => stored() >= 12)
   const early = await next.run('backup', 'create', 'other')
-  expect(early.stderr).toContain('is incomplete')
+  expect(early.stderr).toMatch(/aether backup restore <directory> \d{8}T/)
   expect(await resume(next, 'restore', '/restore/blob?')).toBeLessThan(30)
   await expectFiles(next, jars)
 })
@@ -266,12 +274,14 @@ test('verify names damaged files, and the next backup replaces those that were d
   flipByte(page!)
   truncateSync(cut!, 10)
   rmSync(lost!)
-  const verified = await node.run('backup', 'verify', directory)
-  expect(verified.exitCode).toBe(1)
-  for (const file of [flipped, cut, page]) {
-    expect(verified.stderr).toContain(`${relative(directory, file!)} is damaged`)
+  async function expectDamage(file: string, problem: string) {
+    const { exitCode, stdout, stderr } = await node.run('backup', 'verify', directory, '--json')
+    const named = relative(directory, file)
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(named)])
+    expect(JSON.parse(stdout).backups[0].damage).toContainEqual({ file: named, problem })
   }
-  expect(verified.stderr).toContain(`${relative(directory, lost!)} is missing`)
+  for (const file of [flipped, cut, page]) await expectDamage(file!, 'damaged')
+  await expectDamage(lost!, 'missing')
 
   const next = await startNode(node.home)
   const unfinished = await next.run('backup', 'restore', directory)
@@ -287,9 +297,10 @@ test('verify names damaged files, and the next backup replaces those that were d
   await node.json('backup', 'create', directory)
   await node.json('backup', 'verify', directory)
 
-  flipByte(join(directory, 'backups', `${id}.json`))
-  expect((await node.run('backup', 'verify', directory)).stderr).toContain(`${id}.json is damaged`)
-  expect((await node.run('backup', 'list', directory)).stdout).toContain('backup index is damaged')
+  const index = join(directory, 'backups', `${id}.json`)
+  flipByte(index)
+  await expectDamage(index, 'damaged')
+  expect((await node.json('backup', 'list', directory)).backups[0]).toEqual({ id, isDamaged: true })
 })
 
 test('backs up the rest when a file is damaged on the server, and says so', async () => {
@@ -356,6 +367,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   }
   const at = (name: string) => join(node.home, name)
   const { id } = await node.json('backup', 'create', 'out', '--key', 'right.key')
+  const [{ keyId }] = (await node.json('backup', 'list', 'out')).backups
   symlinkSync('out', at('link'))
   writeFileSync(at('other.key'), 'ab'.repeat(32))
   writeFileSync(at('no.key'), 'a password')
@@ -363,16 +375,26 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   writeFileSync(at('photos/cat.jpg'), '')
 
   expect(await refusal(node, 'create', 'out', '--key', 'link/k')).toContain('outside')
-  expect(await refusal(node, 'create', 'out')).toContain('backup.key does not exist')
-  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toContain('require the key')
+  expect(await refusal(node, 'create', 'out')).toMatch(new RegExp(`${keyId}.*backup\\.key`))
+  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toMatch(
+    new RegExp(`${keyId}.*other\\.key`),
+  )
   expect(await refusal(node, 'create', 'photos')).toContain('cat.jpg')
-  expect(await refusal(node, 'create', 'no.key/out')).toContain('not a directory')
-  expect(await refusal(next, 'create', 'out', '--key', 'right.key')).toContain('another server')
-  expect(await refusal(node, 'verify', 'out', '--key', 'other.key')).toContain('is not the key')
-  expect(await refusal(node, 'verify', 'out', '../x')).toContain(`the latest is ${id}`)
-  expect(await refusal(node, 'restore', 'out', '--key', 'right.key')).toContain('is not empty')
-  expect(await refusal(next, 'restore', 'out', '--key', 'other.key')).toContain('needs the key')
-  expect(await refusal(next, 'restore', 'out', '--key', 'no.key')).toContain('is not a backup key')
+  expect(await refusal(node, 'create', 'no.key/out')).toContain(
+    describeFileError(Object.assign(new Error(), { code: 'ENOTDIR' })),
+  )
+  expect(await refusal(next, 'create', 'out', '--key', 'right.key')).toContain(
+    `aether backup restore ${at('out')}`,
+  )
+  expect(await refusal(node, 'verify', 'out', '--key', 'other.key')).toMatch(
+    /other\.key.*aether backup list/s,
+  )
+  expect(await refusal(node, 'verify', 'out', '../x')).toMatch(new RegExp(`\\.\\./x .*${id}`))
+  expect(await refusal(node, 'restore', 'out', '--key', 'right.key')).toContain(NEW_SERVER_HINT)
+  expect(await refusal(next, 'restore', 'out', '--key', 'other.key')).toMatch(
+    new RegExp(`${keyId}.*other\\.key.*--without-key`, 's'),
+  )
+  expect(await refusal(next, 'restore', 'out', '--key', 'no.key')).toMatch(/no\.key .*\b64\b/)
 
   const contents = JSON.parse(readFileSync(at(`out/backups/${id}.json`), 'utf8'))
   const forge = (changes: object) => {
@@ -384,7 +406,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toMatch(
     new RegExp(`${altered}.*modified`),
   )
-  expect(await refusal(next, 'restore', 'out', forge({ format: 4 }))).toContain('a later version')
+  expect(await refusal(next, 'restore', 'out', forge({ format: 4 }))).toMatch(/\bformat\b/)
 
   // As it comes back from an editor on Windows.
   const key = readFileSync(at('right.key'), 'utf8').trim().toUpperCase()
@@ -392,7 +414,8 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   await next.json('backup', 'verify', 'out', id, '--key', 'copied.key')
   await next.json('backup', 'restore', 'out', id, '--without-key')
   await expectFiles(next, jars)
-  expect(await refusal(next, 'restore', 'out', id, '--without-key')).toContain('was restored from')
+  const again = await refusal(next, 'restore', 'out', id, '--without-key')
+  for (const part of [id, NEW_SERVER_HINT]) expect(again).toContain(part)
 })
 
 test('only administrators reach the interface, which writes only during a restore', async () => {
@@ -423,7 +446,7 @@ test('only administrators reach the interface, which writes only during a restor
   expect((await deployer.run('backup', 'create', 'out')).exitCode).toBe(1)
   expect(existsSync(join(node.home, 'out'))).toBe(false)
   await node.json('backup', 'create', 'out')
-  expect((await node.run('audit')).stdout).toMatch(/admin .*backup +all data and secrets/)
+  expect((await node.run('audit')).stdout).toMatch(/\badmin .*\bbackup +\S/)
 })
 
 test('takes backups on a schedule, keeps the newest, and shows their age and failures', async () => {
@@ -440,12 +463,12 @@ test('takes backups on a schedule, keeps the newest, and shows their age and fai
   const jars = await deployJars(node, 2)
   rmSync(join(home, 'disk'))
 
-  const completed = () => node.server.output.stderr.split('a backup is complete').length - 1
+  const completed = () => node.server.output.stderr.split('"addedBytes":').length - 1
   await expect.poll(completed, { timeout: 60_000 }).toBeGreaterThan(2)
   expect(Number(await metric('age_seconds'))).toBeLessThan(600)
-  expect(node.server.output.stderr).toMatch(/backup key.*copy/)
+  expect(node.server.output.stderr).toMatch(/"level":"warn".*"keyFile":.*"keyId":/)
   const purges = async () => (await node.run('audit', '--action', 'purge')).stdout
-  await expect.poll(purges).toMatch(/backup \S+.*beyond keep = 2/)
+  await expect.poll(purges).toMatch(/backup \S+.*keep = 2/)
   await node.server.stop()
   expect(filesIn(join(home, 'disk/out/locks'))).toEqual([])
   expect((await node.json('backup', 'list', 'disk/out')).backups).toHaveLength(2)

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
+import { TAKEN_OVER } from '../../src/cli/commands/backup/take-over.ts'
 import { TeamNode } from '../platform/team-node.ts'
 
 const PATIENCE = { timeout: 60_000 }
@@ -41,7 +42,7 @@ test('a restored server runs no application and sends no webhook until it takes 
     const { stdout } = await copy.run('blueprint status billing --json')
     expect([JSON.parse(stdout).instances, calls]).toEqual([[], []])
 
-    expect((await copy.ok(takeOver)).stdout).toContain('has taken over')
+    expect((await copy.ok(takeOver)).stdout).toContain(TAKEN_OVER)
     await expect.poll(() => new Set(calls), PATIENCE).toEqual(new Set(['/hook', '/mail']))
     expect(await copy.json('backup take-over')).toEqual({ wasHeld: false })
     await copy.server.stop()

@@ -33,7 +33,7 @@ test('full and incremental backups encrypt users, who are lost without the key',
   const whole = await restored(node)
   expect([await signsIn(whole, 'olga'), await signsIn(whole, 'piet')]).toEqual([true, true])
   const keyless = await restored(node, '--without-key')
-  expect(keyless.stdout).toMatch(/users, .* were not restored/)
+  expect(keyless.stdout).toMatch(/\busers\b.*\btokens\b/)
   expect((await keyless.json('user', 'list')).users).toEqual([])
   expect(await keyless.digest(jarPath('lib'))).toBe(sha256(jar))
 })

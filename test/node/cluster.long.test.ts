@@ -1,7 +1,9 @@
 /** Several nodes as users start them: a process and a configuration file each, on loopback. */
+
 import { chmodSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { READABLE_SECRET_MESSAGE } from '../../src/node/node.ts'
 import { aether } from '../cli/fixture.ts'
 import { ClusterFixture, type HttpAnswer, sendRequest } from '../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
@@ -171,7 +173,7 @@ test('one of three is up, tells what it waits for, and calls nothing absent', as
   expect(ready.status).toBe(503)
   expect(JSON.parse(ready.body)).toEqual({
     status: 'not-ready',
-    reason: expect.stringMatching(/n2 and n3.*empty data directory/),
+    reason: expect.stringMatching(/\bn2\b.*\bn3\b.*data directory/),
   })
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
   cluster.credentials = { Authorization: 'Bearer aether_unknown' }
@@ -192,7 +194,9 @@ test('a node says at its start that other users may read the secret', async () =
     await node.start()
     await node.stop()
     const said =
-      node.logTail(Number.POSITIVE_INFINITY).match(/"warn".*can read the cluster secret/g) ?? []
+      node
+        .logTail(Number.POSITIVE_INFINITY)
+        .match(new RegExp(`"warn".*${READABLE_SECRET_MESSAGE}`, 'g')) ?? []
     expect(said).toHaveLength(count)
   }
 })
@@ -220,7 +224,10 @@ test('two of three founders wait, and print the command that lets them begin', a
   const { config, data } = cluster.node('n1')
   const form = (...absent: string[]) =>
     aether(['cluster', 'form', ...absent.flatMap((id) => ['--without', id]), '--config', config])
-  expect((await form('n3')).stderr).toContain('Start the node first')
+  expect(await form('n3')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('/health/ready'),
+  })
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).start()))
   const command = 'aether cluster form --without n3 '
   await until(async () => (await ask(cluster, 'n1', '/health/ready')).body.includes(command))
@@ -277,6 +284,6 @@ test('a data directory of another node is refused with the name it has', async (
   expect(existsSync(join(node.data, 'consensus', 'identity'))).toBe(true)
   node.launch()
   expect(await node.ends()).toMatchObject({ code: 1 })
-  expect(node.logTail()).toContain('the node n1 in the cluster proof, not to n2')
+  expect(node.logTail()).toMatch(/aether: .*\bn1\b.*\bproof\b.*\bn2\b/)
   expect(node.logTail()).toContain('id = "n1"')
 })

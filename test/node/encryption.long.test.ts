@@ -94,8 +94,10 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
   // The application and its services still run.
   expect(searchFiles(data, [platformKey, releasedAnswers('0.3.0').filesSecret])).toEqual([])
 
-  await expect(start({})).rejects.toThrow(/exit 2[\s\S]*this node has none/)
-  await expect(start({ AETHER_ENCRYPTION_KEY: SECOND })).rejects.toThrow('this node has only')
+  await expect(start({})).rejects.toThrow(/exit 2[\s\S]*encrypt/)
+  await expect(start({ AETHER_ENCRYPTION_KEY: SECOND })).rejects.toThrow(
+    /encrypt.* \w{12}\b.* \w{12}\b/,
+  )
 
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND, AETHER_PREVIOUS_ENCRYPTION_KEY: FIRST })
   await statusOf(node.admin).toMatch(/previous key.*remove it/)

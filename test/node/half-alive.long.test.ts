@@ -1,10 +1,15 @@
 /** Three nodes as processes, of which one is half alive. */
+
 import { execFileSync } from 'node:child_process'
 import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { text, utf8 } from '../../src/base/bytes.ts'
+import {
+  CLONE_REJECTED_MESSAGE,
+  SELF_CLONED_MESSAGE,
+} from '../../src/cluster/membership/duplicates.ts'
 import { localDisk } from '../../src/storage/disk.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
@@ -93,12 +98,12 @@ test('a clone is refused and named by all, while the original goes on', async ()
   const readiness = async () => (await ask(clone.id, '/health/ready')).body
   await expect.poll(readiness, PATIENCE).toMatch(/\bn3\b.*clone/)
   await expect.poll(() => logOf(clone.id), PATIENCE).toMatch(/same id.*clone/)
-  await expect.poll(() => logOf('n3'), PATIENCE).toContain('claims to be this node')
+  await expect.poll(() => logOf('n3'), PATIENCE).toContain(SELF_CLONED_MESSAGE)
   const members = async () => JSON.parse((await ask('n1', '/api/v1/cluster')).body).members
   await expect
     .poll(members, PATIENCE)
     .toContainEqual(expect.objectContaining({ id: 'n3', duplicateAt: expect.any(String) }))
-  expect(logOf('n1') + logOf('n2')).toMatch(/same member.*clone/)
+  expect(logOf('n1') + logOf('n2')).toContain(CLONE_REJECTED_MESSAGE)
   expect(logOf('n1').slice(logged)).not.toContain('a member is down')
   await clone.stop()
   await expect.poll(() => statusAt('n1'), PATIENCE).toContain('strength: full')
@@ -122,14 +127,14 @@ async function surviveWith(change: () => Promise<void> = async () => {}): Promis
   cluster.node('n3').serveIsolated()
   await change()
   await cluster.node('n3').start()
-  await expect.poll(() => logOf('n3'), PATIENCE).toContain('this node has no quorum')
+  await expect
+    .poll(() => logOf('n3'), PATIENCE)
+    .toMatch(/"level":"warn".*"reason":.*"msg":"[^"]*quorum[^"]*metrics/)
 }
 
 test('a survivor of a power cut serves status, metrics and releases, and then rejoins', async () => {
   await surviveWith()
-  expect(await statusAt('n3')).toMatch(
-    /NO QUORUM.*Start n1 or n2. As a last resort, if.*cluster recover/,
-  )
+  expect(await statusAt('n3')).toMatch(/NO QUORUM.*\bn1\b.*\bn2\b.*cluster recover/)
   expect((await ask('n3', '/metrics')).body).toContain('\naether_cluster_has_quorum 0\n')
   for (const [name, body] of Object.entries(FILES)) {
     expect(await ask('n3', `${APP}/1/${name}`)).toMatchObject({ status: 200, body })

@@ -98,7 +98,7 @@ test.skipIf(process.platform !== 'linux')(
     child.stderr?.on('data', (bytes) => {
       said += bytes
     })
-    await expect.poll(() => said, { timeout: 20_000 }).toMatch(/"level":"warn".*startup message/)
+    await expect.poll(() => said, { timeout: 20_000 }).toMatch(/"level":"warn".*"reason":"ENOSPC/)
     expect((await fetch(`http://127.0.0.1:${port}/health/ready`)).status).toBe(200)
     child.kill('SIGTERM')
     expect(await exited).toEqual([0, null])
@@ -109,7 +109,7 @@ test.skipIf(process.platform !== 'linux')(
     })
     closeSync(full)
     expect(version.status).toBe(1)
-    expect(version.stderr.toString()).toContain('cannot write output')
+    expect(version.stderr.toString()).toMatch(/^aether: .*ENOSPC/)
   },
 )
 

@@ -24,7 +24,7 @@ test('the data directory of 0.3.0 opens whole, and its own bucket takes no backu
   await expectWhole(node)
   onTestFinished(useEndpoint(node.files, FILES_KEY))
   const { exitCode, stderr } = await node.admin.run('backup', 'create', 's3://uploads/backups')
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("cluster's own files service")])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('AWS_SECRET_ACCESS_KEY')])
 })
 
 test('the backup of 0.3.0 restores whole, and its Java application starts by itself', async () => {

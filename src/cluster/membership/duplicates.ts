@@ -46,7 +46,7 @@ export function duplicateHost(id: NodeId, health: readonly MemberHealth[]): stri
 /** Time for which a duplicate is remembered: twice the interval between its connection attempts. */
 const REMEMBERED_MS = 15_000
 
-const CLONE_REJECTED_MESSAGE =
+export const CLONE_REJECTED_MESSAGE =
   'two processes claim to be the same member: the clone (see the host field) is rejected as long as the original is responding; stop the clone'
-const SELF_CLONED_MESSAGE =
+export const SELF_CLONED_MESSAGE =
   'a clone (see the host field) claims to be this node and was rejected. Stop the clone, or it will take over when the original stops'

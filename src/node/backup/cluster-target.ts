@@ -32,7 +32,7 @@ import { findData } from './emptiness.ts'
 /** Number of concurrent writes per request. Concurrent writes share disk syncs. */
 const WRITE_CONCURRENCY = 16
 
-const NEW_SERVER_HINT =
+export const NEW_SERVER_HINT =
   'Restore into a node or cluster that was started with empty data directories.'
 
 /** A restore target that writes to this node's cluster. Methods reject with `BackupRefusal`. */

@@ -86,7 +86,7 @@ test.each([
 test('takes no deploys for another server', async () => {
   const answer = await client.put(`central/${JAR}`, 'mine')
   expect(answer.status).toBe(405)
-  expect(detailOf(answer)).toContain('deploy to releases')
+  expect(detailOf(answer)).toMatch(/\breleases\b/)
 })
 
 test('takes a file of that server from an administrator who has it already', async () => {

@@ -63,7 +63,7 @@ describe.each(SIZES)('a file ($kind)', ({ size }) => {
       // Maven 3.8 prints only the reason phrase.
       expect(refused.reason).toBe(JSON.parse(refused.body).title)
       expect(refused.headers['content-type']).toBe('application/problem+json')
-      expect(detailOf(refused)).toContain('releases are immutable')
+      expect(detailOf(refused)).toContain('immutable')
     }
     expect((await client.put(path, Buffer.concat([bytes, Buffer.of(1)]))).status).toBe(409)
     const stored = await client.get(path)

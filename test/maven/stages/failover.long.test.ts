@@ -167,9 +167,10 @@ test('a backup that has a part of a release restores without it, and drops open 
   await expect.poll(() => stateOf(target, during), TAKEOVER).toBe('absent')
   expect((await target.json('trash', 'list')).items.length).toBeGreaterThan(0)
   expect(await stateOf(target, before)).toBe('whole')
-  expect((await target.run('stage', 'publish', forgotten)).stderr).toContain(
-    'was restored from a backup',
-  )
+  expect(await target.run('stage', 'publish', forgotten)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/\brestored\b/),
+  })
   await target.json('stage', 'publish', await staged(target, during))
   expect(await stateOf(target, during)).toBe('whole')
 }, 200_000)

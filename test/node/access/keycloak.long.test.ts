@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { describeGroups } from '../../../src/safeguards/user-text.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, startCompany } from './fixture.ts'
@@ -121,14 +122,19 @@ test.skipIf(isMavenMissing)(
 
     expect((await login(new Actor(admin.url), 'guest')).output).toContain('required_groups')
     const alice = new Actor(admin.url)
-    expect((await login(alice, 'alice')).output).toContain('as alice, in the groups developer')
+    expect((await login(alice, 'alice')).output).toContain(
+      `alice, ${describeGroups(['developer'])}`,
+    )
     const builds = await alice.createToken('builds --role deploy')
     expect(await builds.deploy('com.acme:app:1.0')).toBe(201)
 
     await keycloak.send('PUT', '/acme/users/id-alice', { enabled: false })
     await expect.poll(() => builds.status('')).toBe(401)
-    expect(await admin.ok('user list')).toContain(
-      'alice is suspended: the provider returned invalid_grant',
+    expect((await admin.json('user list')).users).toContainEqual(
+      expect.objectContaining({
+        name: 'alice',
+        suspendedBecause: expect.stringContaining('invalid_grant'),
+      }),
     )
     await keycloak.send('PUT', '/acme/users/id-alice', { enabled: true })
     await expect.poll(() => builds.status('')).toBe(200)

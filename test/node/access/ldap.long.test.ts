@@ -1,9 +1,12 @@
 /** @module-tag ci */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { savedLogin } from '../../../src/cli/session/kept-tokens.ts'
 import { LdapProvider } from '../../../src/node/access/users/ldap.ts'
+import { PROVIDER_DOWN } from '../../../src/node/access/users/recheck.ts'
+import { describeGroups } from '../../../src/safeguards/user-text.ts'
 import type { Server } from '../../support/fixture/server.ts'
 import { CERTIFICATE, Directory, isSlapdMissing, login } from './directory.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
@@ -28,7 +31,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     const person = new Actor(admin.url)
     expect(await login(person, name.toUpperCase())).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringContaining(`Signed in as ${name}, in the groups team-${name}`),
+      stderr: expect.stringContaining(`${name}, ${describeGroups([`team-${name}`])}`),
     })
     return person
   }
@@ -68,9 +71,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect(await narrow.deploy('com.acme.alice:app:2.0')).toBe(403)
     expect(await reader.deploy('com.acme.alice:app:2.0')).toBe(403)
     expect((await wide.run('token create child')).stderr).toContain('aether login')
-    expect((await alice.run('token create long --expires 91d')).stderr).toContain(
-      'personal token is 90d',
-    )
+    expect((await alice.run('token create long --expires 91d')).stderr).toMatch(/\b90d\b.*\b400\b/)
     expect(await alice.ok('token list')).toMatch(
       /narrow +deploy com.acme.alice.web .* \d{4}-\d\d-\d\d\n/,
     )
@@ -100,8 +101,8 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
       .poll(() => admin.audit())
       .toEqual(
         expect.arrayContaining([
-          'aether change groups of user:bob to []',
-          expect.stringMatching(/^aether suspend user:bob .*no entry for this user/),
+          expect.stringMatching(/^aether change .*user:bob .*\[\]$/),
+          expect.stringMatching(/^aether suspend user:bob .*user_filter.*bind_dn/),
         ]),
       )
   })
@@ -114,7 +115,12 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     await directory.set('uid=gina', 'title', 'hidden')
     await expect.poll(() => builds.status('/repository/')).toBe(401)
     expect((await gina.run('whoami')).stderr).toMatch(/suspended.*user_filter/)
-    expect(await admin.ok('user list')).toMatch(/gina is suspended: .*user_filter/)
+    expect((await admin.json('user list')).users).toContainEqual(
+      expect.objectContaining({
+        name: 'gina',
+        suspendedBecause: expect.stringContaining('user_filter'),
+      }),
+    )
     await gina.ok('logout')
     await directory.set('uid=gina', 'title', 'developer')
     await expect.poll(() => builds.status('/repository/')).toBe(200)
@@ -151,19 +157,19 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     await posixGroup('spelt', { gidNumber: '501', memberUid: 'HSmith' })
     await posixGroup('of-a-namesake', { gidNumber: '502', memberUid: 'Unit' })
     expect((await login(new Actor(admin.url), 'hsmith')).stderr).toContain(
-      'in the groups Company, Domain Users, Staff, Team (A), Unit, primary, spelt,',
+      `${describeGroups(['Company', 'Domain Users', 'Staff', 'Team (A)', 'Unit', 'primary', 'spelt'])},`,
     )
   })
 
   test('are suggested for a grant that matches nobody', async () => {
     const karin = await employee('karin')
     const warningOf = async (who: string) => (await admin.run(`grant ${who} read --group x`)).stderr
-    expect(await warningOf('user:karni')).toMatch(/matches nobody .* did you mean user:karin\?/)
-    expect(await warningOf('group:Team-Karin')).toContain('did you mean group:team-karin?')
+    expect(await warningOf('user:karni')).toMatch(/user:karni .* user:karin\b/)
+    expect(await warningOf('group:Team-Karin')).toMatch(/group:Team-Karin .* group:team-karin\b/)
     expect(await warningOf('group:team-karin')).not.toContain('nobody')
-    expect((await admin.run('user remove karni')).stderr).toContain('did you mean karin?')
-    expect((await karin.run('token create a --repository public')).stderr).toContain(
-      'has no access',
+    expect((await admin.run('user remove karni')).stderr).toMatch(/\bkarin\b/)
+    expect((await karin.run('token create a --repository public')).stderr).toMatch(
+      /warning: .*\bpublic\b/,
     )
   })
 
@@ -196,7 +202,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     const builds = await (await employee('dave')).createToken('builds --role deploy')
     await directory.stop()
     try {
-      await expect.poll(() => server.output.stderr).toContain('users keep their tokens')
+      await expect.poll(() => server.output.stderr).toContain(PROVIDER_DOWN)
       expect(await builds.deploy('com.acme.dave:app:1.0')).toBe(201)
       expect((await attempt('dave', 'password of dave')).status).toBe(502)
     } finally {

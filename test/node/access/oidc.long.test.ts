@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { describeGroups } from '../../../src/safeguards/user-text.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import type { Server } from '../../support/fixture/server.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
@@ -28,7 +29,7 @@ async function buildsOf(name: string, ...flags: string[]): Promise<Actor> {
   const person = new Actor(admin.url)
   expect(await login(person, `id-${name}`, ...flags)).toEqual({
     exitCode: 0,
-    output: expect.stringContaining(`Signed in as ${name}, in the groups payments`),
+    output: expect.stringContaining(`${name}, ${describeGroups(['payments'])}`),
   })
   return person.createToken('builds --role deploy')
 }
@@ -39,7 +40,7 @@ test('a person signs in with a browser, and has the rights of their groups', asy
   expect(await builds.deploy('com.acme.shop:cart:1.0')).toBe(403)
   expect(
     await admin.ok('access check user:alice deploy releases/com.acme.payments:ledger'),
-  ).toMatch(/^yes: .* via the grant to group:payments/)
+  ).toMatch(/^yes: .* group:payments/)
 })
 
 test('a person on a machine without a browser pastes the answer', async () => {
@@ -73,9 +74,10 @@ test('builds go on while the provider is down, and afterwards', async () => {
 test('nobody takes over a user by changing their own name', async () => {
   await buildsOf('erin')
   provider.accounts.set('id-other', { preferred_username: 'Erin' })
-  expect((await login(new Actor(admin.url), 'id-other')).output).toContain(
-    'already linked to a different',
-  )
+  expect(await login(new Actor(admin.url), 'id-other')).toEqual({
+    exitCode: 1,
+    output: expect.stringContaining('aether user remove <name>'),
+  })
 })
 
 test('a local user and a user of the provider never share a name', async () => {

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { OTHER_PROVIDER } from '../../../src/node/access/users/identity-provider.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Directory, isSlapdMissing, login as loginWithPassword } from './directory.ts'
@@ -83,7 +84,7 @@ test.skipIf(isSlapdMissing)('a switch of provider suspends until it is undone', 
   const builds = await alice.createToken('builds')
   await restart((await standIn('dex')).settings)
   await expect.poll(() => builds.status('')).toBe(401)
-  expect(await admin.ok('user list')).toContain('another identity provider')
+  expect(await admin.ok('user list')).toContain(OTHER_PROVIDER.reason)
   await restart(directory.settings())
   await expect.poll(() => builds.status('')).toBe(200)
 })

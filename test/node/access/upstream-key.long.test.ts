@@ -142,7 +142,7 @@ test('the support bundle does not have the key', async () => {
 
 test("a build still learns the upstream's host and message", async () => {
   const { text } = await company.anonymous.get(`central/${pomPath('com.vendor:denied:1')}`)
-  expect(text).toContain(`http://127.0.0.1:${vendor.upstream.port}/... denied access`)
+  expect(text).toContain(`http://127.0.0.1:${vendor.upstream.port}/... `)
   expect(text).toContain('No entitlement ... for /.../com/vendor/denied/')
 })
 

@@ -83,7 +83,7 @@ describe.skipIf(isPebbleMissing)('an authority that requires a binding', () => {
   test('names the settings of a missing binding, and refuses a wrong one', async () => {
     const open = (binding) =>
       openAccount({ ...authority, binding }, { key: newKey(), version }, signal)
-    await expect(open(undefined)).rejects.toThrow('set acme_eab_key_id and acme_eab_key_file')
+    await expect(open(undefined)).rejects.toThrow(/acme_eab_key_id.*acme_eab_key_file/)
     const wrong = bindingWith('A'.repeat(43))
     await expect(open(wrong)).rejects.toMatchObject({ failure: { kind: 'refused' } })
     expect([...agents]).toEqual([`Aether/${version} Node.js/${process.versions.node}`])

@@ -91,8 +91,8 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
       return run(process.execPath, args, { cwd: home })
     }
     expect(await check(server.data)).toEqual({ code: 0, output: expect.not.stringMatching('warn') })
-    const inUse = 'auto_https cannot listen on the port of public_url'
-    expect((await check(join(home, 'other'))).output).toContain(inUse)
+    const inUse = /auto_https .*public_url.*EADDRINUSE/
+    expect((await check(join(home, 'other'))).output).toMatch(inUse)
     await expect(startServer({ cwd: home })).rejects.toThrow(inUse)
   })
 
@@ -146,7 +146,7 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
     const openAs = (host) => open(ports.repository, host)
     await expect.poll(() => openAs('nexus.test'), PATIENCE).toMatchObject({ status: 401 })
     await expect(open(ports.https, 'nexus.test')).rejects.toThrow()
-    const failed = [{ status: 'problem', next: expect.stringContaining('remove it from hosts') }]
+    const failed = [{ status: 'problem', next: expect.stringMatching(/\bhosts\b.*aether route /) }]
     await expect.poll(() => findings('certificates'), PATIENCE).toMatchObject(failed)
     await pebble.names.mend('late.test')
     await expect.poll(() => openAs('late.test'), PATIENCE).toMatchObject({ status: 401 })

@@ -202,9 +202,11 @@ describe('three hosts with auto_https', SUITE, () => {
       await bed.startNode('c')
     }
     await restartWith(settings.replace('auto_https = true', ''))
-    await expect.poll(() => aether('a', 'route list'), SLOWLY).toContain('differs on c')
+    await expect
+      .poll(() => aether('a', 'route list'), SLOWLY)
+      .toMatch(/auto_https.*acme_directory.* c\b/)
     const renew = () => aether('a', 'route renew-certificate repo.example.com')
-    await expect(renew()).rejects.toThrow('Nothing is ordered')
+    await expect(renew()).rejects.toThrow(/auto_https.*acme_directory.* c\b/)
     await restartWith(settings)
     await expect.poll(() => aether('c', 'route list'), SLOWLY).toContain('renewal in')
     await renew()

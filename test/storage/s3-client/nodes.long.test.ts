@@ -13,6 +13,9 @@ function chunksIn(data: string): string[] {
   return filesIn(join(data, 'chunks')).filter((path) => /\w{64}$/.test(path))
 }
 
+const reportOf = async (node: Admin) =>
+  JSON.parse((await node.run('storage', '--json')).stdout).nodes[0]
+
 describe.each(SERVERS)('with %s as the store', (server) => {
   let store: Awaited<ReturnType<typeof startStore>>
   beforeAll(async () => {
@@ -90,20 +93,26 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     const { url } = await startNode(cwd, { cwd, data })
     const node = new Admin(url, first.token, cwd)
-    const summary = async () => (await node.run('storage')).stdout
     store.link.cut()
     onTestFinished(() => store.link.heal())
     expect(await node.digest(jarPath('app'))).toBe(503)
-    expect(await node.run('storage')).toMatchObject({
-      exitCode: 1,
-      stdout: expect.stringContaining('cannot read from'),
-    })
-    expect((await node.run('doctor')).stdout).toMatch(/^PROBLEM +object-store +.*cannot read from/m)
-    await expect.poll(summary).toContain('return 503')
+    const storeUrl = `s3://${BUCKET}/alone`
+    expect((await node.run('storage')).exitCode).toBe(1)
+    expect((await reportOf(node)).storage.failure).toContain(storeUrl)
+    expect((await node.run('doctor')).stdout).toMatch(
+      new RegExp(`^PROBLEM +object-store +.*${storeUrl}`, 'm'),
+    )
+    await expect.poll(async () => (await node.run('storage')).stdout).toMatch(/\b503\b/)
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
-    expect((await node.run('verify')).stdout).toContain('not checked completely: cannot read from')
+    const { nodes } = JSON.parse((await node.run('verify', '--json')).stdout)
+    expect(nodes[0].check.problems).toContainEqual(expect.stringContaining(storeUrl))
     store.link.heal()
-    await expect.poll(summary, SLOW).toContain('All large files')
+    await expect
+      .poll(() => reportOf(node), SLOW)
+      .toSatisfy(
+        ({ storage }) =>
+          storage.isChecked && storage.isCounted && storage.localBytes === 0 && !storage.failure,
+      )
     expect((await node.run('storage')).exitCode).toBe(0)
     expect(await node.digest(jarPath('other'))).toBe(sha256(bytesOf('other', MiB)))
 
@@ -128,23 +137,29 @@ describe.each(SERVERS)('with %s as the store', (server) => {
       new Admin((await startNode(cwd, options)).url, first.token, cwd)
     const [copy, bare] = [join(cwd, 'copy'), join(cwd, 'bare')]
     for (const path of [copy, bare]) cpSync(data, path, { recursive: true })
-    const summaryOf = (node: Admin) => async () => (await node.run('storage')).stdout
 
     for (const directory of [copy, data]) {
       const node = await start({ cwd, data: directory })
-      await expect.poll(summaryOf(node), SLOW).toMatch(/cannot delete.*another cluster/)
+      await expect
+        .poll(() => reportOf(node), SLOW)
+        .toMatchObject({ storage: { deletionFailure: expect.stringMatching(/\bcluster\b/) } })
       expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
       expect(await node.digest(jarPath('app'))).toBe(sha256(bytesOf('app', MiB)))
     }
 
     const node = await start({ data: bare })
-    const named = `are stored in s3://${BUCKET}/copied, but this node has no [storage]`
-    await expect.poll(summaryOf(node), SLOW).toContain(named)
-    expect((await node.run('storage', '--json')).exitCode).toBe(1)
+    await expect
+      .poll(async () => (await reportOf(node)).missingStore, SLOW)
+      .toContain(`s3://${BUCKET}/copied`)
+    const { missingStore } = await reportOf(node)
+    expect(await node.run('storage')).toMatchObject({
+      exitCode: 1,
+      stdout: expect.stringContaining(missingStore),
+    })
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
     expect(await node.run('verify')).toMatchObject({
       exitCode: 1,
-      stdout: expect.stringContaining(named),
+      stdout: expect.stringMatching(/\/copied\b.*\[storage\]/),
     })
   })
 
@@ -167,6 +182,6 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     expect(await restored.digest(jarPath('app'))).toBe(sha256(bytes))
 
     const { exitCode, stderr } = await node.run('backup', 'create', 's3://absent/backups')
-    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/cannot list s3:\/\/absent.*mb/s)])
+    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/s3:\/\/absent.*\bmb\b/s)])
   })
 })

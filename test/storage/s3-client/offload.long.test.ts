@@ -288,7 +288,9 @@ function testsWith(server: string) {
     await world.untilOffloaded()
     world.settings.prefix = 'elsewhere/'
     await world.restart('n2')
-    await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*uses the object store/)
+    await expect(world.has('n2', blob)).rejects.toThrow(
+      /unavailable.*s3:\/\/.*s3:\/\/\S+\/elsewhere/,
+    )
     world.settings.prefix = undefined
     await world.restart('n3')
     await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*s3 .*\[storage\]/)

@@ -34,7 +34,7 @@ import { showChanges } from '../config/show-plan.ts'
  */
 export type Confirmation = 'none' | 'set' | 'waiting'
 
-const TEXTS = {
+export const TEXTS = {
   restrictions: {
     heading: 'These changes restrict deploys, and are applied only if you confirm:',
     question:

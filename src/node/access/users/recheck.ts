@@ -180,5 +180,5 @@ function waitForRetry(signal: AbortSignal): Promise<boolean> {
   return sleep(RETRY_MS, true, { signal, ref: false }).catch(() => false)
 }
 
-const PROVIDER_DOWN =
+export const PROVIDER_DOWN =
   'the identity provider is not responding; users keep their tokens and groups for seven days'

@@ -38,7 +38,8 @@ test('a single node with data grows to three, and is replaced', async () => {
     a.node.config,
     `${proxy + rules}[repositories.extra]\ntype = "hosted"\nversions = "any"\n`,
   )
-  expect((await a.cluster('init', '--advertise', '127.0.0.1')).stdout).toContain('keeps its data')
+  const founded = await a.cluster('init', '--advertise', '127.0.0.1', '--json')
+  expect(JSON.parse(founded.stdout)).toMatchObject({ hasData: true })
   await a.node.stop()
   await a.start()
 
@@ -66,9 +67,12 @@ test('a single node with data grows to three, and is replaced', async () => {
 
   const joined = await b.cluster('join', first)
   expect(joined).toMatchObject({ exitCode: 0, stderr: '' })
-  expect(joined.stdout).toContain('Copied from node-1: private_groups, repositories, realm')
+  expect(joined.stdout).toMatch(/node-1\b.* private_groups, repositories, realm/)
   expect(readFileSync(b.node.config, 'utf8')).toContain(proxy)
-  expect((await c.cluster('join', first)).stderr).toContain('it was already used')
+  expect(await c.cluster('join', first)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/\bused\b.*aether cluster invite/s),
+  })
   await b.start()
   appendFileSync(c.node.config, 'realm = "other"\n')
   expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({
@@ -86,7 +90,7 @@ test('a single node with data grows to three, and is replaced', async () => {
   expect((await sendRequest(c.node.origin + FILE, { headers })).body).toBe('hi')
   expect((await c.ask('status')).stdout).toContain('encryption: on')
   expect((await c.ask('status')).stdout.match(/^settings: .*/gm)).toEqual([
-    'settings: realm differs: one value on c, another on node-1 and node-2',
+    expect.stringMatching(/\brealm\b.*\bc\b.*node-1.*node-2/),
   ])
   const check = async () => (await b.ask('status', '--check')).exitCode
   await expect.poll(check, { timeout: 120_000, interval: 500 }).toBe(0)
@@ -94,7 +98,9 @@ test('a single node with data grows to three, and is replaced', async () => {
   await a.node.kill()
   rmSync(a.node.data, { recursive: true })
   a.node.launch()
-  await expect.poll(() => a.node.logTail(), { timeout: 60_000 }).toContain('belongs to no cluster')
+  await expect
+    .poll(() => a.node.logTail(), { timeout: 60_000 })
+    .toMatch(/aether cluster join.*aether cluster init/s)
   expect(await check()).toBe(1)
   // The others have to take over its partitions first.
   const invitation = await invite(b)

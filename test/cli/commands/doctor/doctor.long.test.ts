@@ -70,7 +70,7 @@ test('a prepared node has no problem, and its bundle has no secret', async () =>
   }
   const [own] = JSON.parse(bundle).status.diagnostics.nodes
   expect(own.settings).toMatchObject({ encryption_key: '[hidden]', hosts: ['repo.example'] })
-  expect(own.log.join()).toContain('a backup is complete')
+  expect(own.log.join()).toContain('"addedBytes":')
   expect(own.log.join()).not.toContain('"msg":"request"')
 
   writeFileSync(join(cwd, 'backup.key'), 'd4'.repeat(32))
@@ -93,10 +93,10 @@ test('a node that is down is not checked, and the others are', async () => {
   const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
   const admin = new Admin(arena.node('n1').origin, token, temporaryDirectory())
   const report = async () => (await admin.run('doctor')).stdout
-  await expect.poll(report, SLOW).toContain('all data has 3 copies')
+  await expect.poll(report, SLOW).toMatch(/^ok +copies +.*\b3\b/m)
   expect(await report()).toMatch(/^ok +cluster-tls /m)
   await arena.node('n3').kill()
-  await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 is down/m)
+  await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 .*\bdown\b/m)
   // On a busy machine, a report may also name n2 as too slow.
   await expect.poll(report, SLOW).toMatch(/^not checked +tls +n3: /m)
   expect(await report()).not.toMatch(/^ok +(keys|versions|disks|anonymous-access)/m)

@@ -130,8 +130,9 @@ test('a killed copy goes on where it ended, and shows its progress', async () =>
   const { exitCode, stdout, stderr } = await aether(command, { env: admin.env, isTTY: true })
   expect(exitCode, stderr).toBe(0)
   expect(stderr).toMatch(/copying: \d+ of 400 files/)
-  expect(stdout).toContain('400 files: all are present')
-  expect(Number(/(\d+) are new/.exec(stdout)[1])).toBeLessThan(count)
+  // The comparison would exit with 1 if one of these differed.
+  expect(stdout).toMatch(/\b400 files:/)
+  expect(Number(/many +\d+ files +(\d+) /.exec(stdout)[1])).toBeLessThan(count)
 })
 
 /** Ids and addresses are each server's own, and only Nexus notes a copy's downloads. */

@@ -1,7 +1,10 @@
 /** A real Nexus is filled, migrated and stopped. Its builds and its people go on as before. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { TEXTS } from '../../../../src/cli/commands/migrate/configuration-steps.ts'
+import { SIGN_IN } from '../../../../src/migration/other-server.ts'
 import { type Account, basic, NEXUS_ADMIN, startNexus } from '../../../support/fixture/nexus.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { GROUP, Maven, missingMaven } from '../../../system/clients/maven.ts'
@@ -121,7 +124,7 @@ test.skipIf(isSkipped)(
     })
     expect(blind).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining('Sign in as an administrator'),
+      stderr: expect.stringContaining(SIGN_IN),
     })
 
     const migrate = `migrate ${nexus.url} --yes`
@@ -129,11 +132,12 @@ test.skipIf(isSkipped)(
     writeFileSync(NETRC, `machine 127.0.0.1 login admin password ${NEXUS_ADMIN.password}`)
     const first = await cli(migrate, { env: { ...env, NETRC } })
     expect(first.exitCode, first.stdout + first.stderr).toBe(0)
-    expect(first.stdout).toContain('The cleanup rules are not set')
+    expect(first.stdout).toContain(TEXTS.cleanup.waiting)
     expect((await cli('repo list')).stdout).not.toContain('keep-used')
     const withPassword = { ...env, NETRC, PARTNER_PASSWORD: 'secret' }
     const second = await cli(migrate, { env: withPassword, isTyped: true, stdin: 'y\n' })
-    expect(second.stdout, second.stderr).toMatch(/would move 0 versions.*rules are set/s)
+    expect(second.stdout, second.stderr).toMatch(/\b0 versions/)
+    expect(second.stdout).toContain(TEXTS.cleanup.set)
     expect((await cli('config plan 127.0.0.1.toml')).exitCode).toBe(0)
     await Promise.all([nexus.stop(), vendor.upstream.close()])
 
@@ -157,7 +161,7 @@ test.skipIf(isSkipped)(
       `dropbox deploys ${group} in Third.Party`,
     ])
     expect(allowedBefore.difference(allowedAfter)).toEqual(new Set(lost))
-    expect(first.stdout).toMatch(/role dropbox may not deploy.*selector no-sources/s)
+    expect(first.stdout).toMatch(/role dropbox .*selector no-sources/s)
     expect(allowedAfter).toContain('janitors deletes com.acme in Third.Party')
 
     for (const { name } of PEOPLE.filter((it) => script.includes(`token create ${it.name} `))) {

@@ -83,14 +83,12 @@ describe('the steps of one migration', {
     const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
     expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
-    expect(plan).toMatch(/Requests to the upstream of vendor fail .* maven-public would return 503/)
-    expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve the file/)
+    expect(plan).toMatch(/\bvendor\b.* maven-public .*\b503\b/)
+    expect(plan).toMatch(/once-mixed.*jar: .*\bMixed\b/)
     expect(plan).toContain('challenge_anonymous = true')
     await startNodesWith(/realm = ".*"/.exec(plan)[0])
 
-    const [, ...announced] = /Planning the migration sent (\d+) requests.* about (\d+) more/.exec(
-      plan,
-    )
+    const [, ...announced] = /(\d+) requests\b.* (\d+) \D*requests/.exec(plan)
     const requests = Number(announced[0]) + Number(announced[1])
     const earlier = logged()
     const { exitCode, stdout, stderr } = await cli(`migrate ${nexus.url} --yes --json`)
@@ -101,9 +99,12 @@ describe('the steps of one migration', {
     const missing = copy.missing.map(({ file }) => file.replace(`${nexus.url}/repository/`, ''))
     expect(missing.filter((it) => !it.endsWith('/maven-metadata.xml')).sort()).toEqual(LEFTOVERS)
     expect(answers.different).toMatchObject([
-      { path: 'com/acme/core/maven-metadata.xml', why: 'it also lists 1.11' },
-      { path: 'org/commons/commons-x/maven-metadata.xml', why: 'it is missing 1.0, 2.0' },
-      { path: 'org/orm/orm/maven-metadata.xml', why: 'it is missing 5.0.1' },
+      { path: 'com/acme/core/maven-metadata.xml', why: expect.stringMatching(/^\D+ 1\.11$/) },
+      {
+        path: 'org/commons/commons-x/maven-metadata.xml',
+        why: expect.stringMatching(/missing 1\.0, 2\.0$/),
+      },
+      { path: 'org/orm/orm/maven-metadata.xml', why: expect.stringMatching(/missing 5\.0\.1$/) },
     ])
     plan += answers.different.map(({ next }) => `${next}\n`).join('')
   })

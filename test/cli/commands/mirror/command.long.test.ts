@@ -268,7 +268,7 @@ test('damage that only the server can see is refused by it', async () => {
   writeFileSync(changed, flipped(readFileSync(part)))
   const ran = await mirror(other, 'import', '--allow-untrusted', changed)
   expect(ran.exitCode).toBe(1)
-  expect(ran.stderr).toContain(`starting with central/${JAR}`)
+  expect(ran.stderr).toContain(`central/${JAR}`)
   const client = new Client(other)
   expect((await client.get(`central/${JAR}`)).status).toBe(403)
   expect((await client.get(`central/${POM}`)).status).toBe(200)

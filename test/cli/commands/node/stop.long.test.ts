@@ -133,14 +133,14 @@ describe.concurrent('aether stop', () => {
     }
     expect(await aether(['stop'], { env })).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringMatching(
-        /Nothing was stopped.* The request reached n1[\s\S]*stop --node n1/,
-      ),
+      stderr: expect.stringMatching(/\bn1\b[\s\S]*stop --node n1/),
     })
-    expect((await aether(['stop', '--node', 'n2'], { env })).stderr).toContain('not n2')
+    const stop = async (...flags) =>
+      JSON.parse((await aether(['stop', ...flags, '--json'], { env })).stdout)
+    expect((await stop('--node', 'n2')).error).toMatchObject({ cause: 'other-node' })
     expect(cluster.running()).toHaveLength(2)
-    expect((await aether(['stop', '--node', 'n1'], { env })).stdout).toContain('n1 has stopped')
-    expect((await aether(['stop', '--server', n2.origin], { env })).stdout).toContain('n2 has')
+    expect(await stop('--node', 'n1')).toMatchObject({ node: 'n1', stopped: true })
+    expect(await stop('--server', n2.origin)).toMatchObject({ node: 'n2', stopped: true })
   })
 
   test('names a directory that is missing, and flags that do not go together', async () => {

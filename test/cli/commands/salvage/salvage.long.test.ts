@@ -3,6 +3,7 @@ import { hash, randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { describeLosses } from '../../../../src/cli/commands/salvage/losses.ts'
 import { cleanEnvironment } from '../../../support/fixture/environment.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 
@@ -92,7 +93,16 @@ async function missingOn({ to, intactFiles }): Promise<string[]> {
 
 test('an intact directory is copied whole', async () => {
   const report = salvage(/./, () => {})
-  expect(readFileSync(`${report.to}/salvage-report.txt`, 'utf8')).toContain('No damage was found.')
+  expect(report).toMatchObject({
+    lostFiles: [],
+    lostOthers: [],
+    outdated: [],
+    lostWrites: 0,
+    unreadable: [],
+  })
+  expect(readFileSync(`${report.to}/salvage-report.txt`, 'utf8')).toContain(
+    describeLosses(report, Number.POSITIVE_INFINITY),
+  )
   expect(await missingOn(report)).toEqual([])
 })
 
@@ -128,7 +138,7 @@ test('a node whose log is cut off names the command, which counts the lost write
   const report = salvage(/engine\/\d+\.log$/, (path) =>
     truncateSync(path, offsetOfFile(path, [45, 48])),
   )
-  await expect(startServer({ data: report.from })).rejects.toThrow(/is damaged.*aether salvage/s)
+  await expect(startServer({ data: report.from })).rejects.toThrow(/damaged.*aether salvage/s)
   const lost = await missingOn(report)
   expect(lost.length).toBeGreaterThan(0)
   expect(report.lostWrites).toBeGreaterThanOrEqual(lost.length)
@@ -146,13 +156,17 @@ test.each([
 test('refuses a running node, and a target that is in use or inside the directory', async () => {
   const used = temporaryDirectory()
   writeFileSync(`${used}/notes`, '')
-  expect(aether('salvage', used, '--data', intact).stderr).toContain('is not empty')
-  expect(aether('salvage', `${intact}/new`, '--data', intact).stderr).toContain('is inside')
+  expect(aether('salvage', used, '--data', intact).stderr).toMatch(
+    new RegExp(`aether: ${used} .*empty`),
+  )
+  expect(aether('salvage', `${intact}/new`, '--data', intact).stderr).toMatch(
+    new RegExp(`aether: ${intact}/new .*inside`),
+  )
   const server = await startServer()
   const refused = aether('salvage', `${used}/new`, '--data', server.data)
   expect([refused.status, refused.stderr]).toEqual([
     1,
-    expect.stringContaining('a node is running on'),
+    expect.stringContaining(`aether stop --data ${server.data}`),
   ])
   await server.stop()
 })

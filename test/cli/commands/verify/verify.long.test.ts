@@ -62,8 +62,8 @@ test('damage that a download meets shows in log, metrics and status, also after 
   flipByte(node.chunkOf(APP), 50_000)
   expect(await node.isReadable(APP)).toBe(false)
   await expect.poll(node.status, PATIENT).toContain(`\n  ${APP}\n`)
-  expect(await node.status()).toContain(
-    'strength: NOT FULL, node-1 is missing 1 chunk\nchunks: 1 chunk with NO copy, counted ',
+  expect(await node.status()).toMatch(
+    /^strength: NOT FULL, node-1 .*\b1 chunk\nchunks: 1 chunk .*NO /m,
   )
   expect(node.warnings.join('')).toMatch(/damaged.*aether verify/)
   const metrics = (await node.metrics()).split('\n')
@@ -80,10 +80,11 @@ test('damage that a download meets shows in log, metrics and status, also after 
 
 test('verify names what nobody has read, and deploying the same bytes repairs it', async () => {
   const node = await openFilled()
-  expect(await node.run('verify')).toMatchObject({
-    exitCode: 0,
-    stdout: expect.stringContaining('All data is intact.'),
-  })
+  const intact = await node.run('verify', '--json')
+  expect([intact.exitCode, JSON.parse(intact.stdout)]).toMatchObject([
+    0,
+    { isIntact: true, nodes: [{ check: { repairedRecords: 0, repairedChunks: 0 } }] },
+  ])
   await node.restart()
   flipByte(node.chunkOf(APP), 7)
   rmSync(node.chunkOf(LIB))

@@ -35,9 +35,9 @@ async function readCapped(bytes: Buffer) {
 
 const MIB = 1_024 * 1_024
 const WHOLE = { gaps: [], isAborted: false }
-const abortedFor = (fault: string) => ({
+const abortedFor = (limit: string) => ({
   isAborted: true,
-  gaps: [`app.jar ${fault}, so its scan was aborted`],
+  gaps: [expect.stringMatching(new RegExp(`^app\\.jar .*${limit}`))],
 })
 const filesOf = (count: number, content: (at: number) => Buffer) =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`${at}`, content(at)]))
@@ -47,7 +47,7 @@ test('unpacks a gibibyte and 32 times the file, and no more', async () => {
   // The file's own bytes count too.
   const most = Math.floor((1_024 * MIB) / (MIB - 31 * member.length))
   const read = (count) => readCapped(Buffer.concat(Array(count).fill(member)))
-  expect(await read(most + 1)).toMatchObject(abortedFor('is too large when unpacked'))
+  expect(await read(most + 1)).toMatchObject(abortedFor('unpacked'))
   const tar = Buffer.concat([gzipSync(packTar({ a: '' })), ...Array(most).fill(member)])
   expect(await readCapped(tar)).toMatchObject(WHOLE)
 })
@@ -56,7 +56,7 @@ test('reads 10,000 nested archives, and no more', async () => {
   const jar = await libraryOf('a:b:1')
   const read = (count) => readCapped(packZip(filesOf(count, () => jar)))
   expect(await read(10_000)).toMatchObject({ ...WHOLE, archives: 10_001 })
-  expect(await read(10_001)).toMatchObject(abortedFor('has more than 10,000 archives in it'))
+  expect(await read(10_001)).toMatchObject(abortedFor('10,000'))
 })
 
 test('keeps 200,000 names of libraries and packages, and no more', async () => {
@@ -67,7 +67,7 @@ test('keeps 200,000 names of libraries and packages, and no more', async () => {
   const jars = filesOf(10, () => jar)
   expect(await readCapped(packZip(jars))).toMatchObject(WHOLE)
   expect(await readCapped(packZip({ ...jars, more: classOf('a/B') }))).toMatchObject(
-    abortedFor('lists too many libraries and packages'),
+    abortedFor('packages'),
   )
 })
 
@@ -76,16 +76,16 @@ test('reads large deflated jars on each of eight levels, and no ninth', async ()
   let jar = await libraryOf('a:b:1')
   for (let level = 0; level < 8; level++) jar = packZip({ padding, jar }, { descriptor: 'signed' })
   expect(await readCapped(jar)).toMatchObject({ ...WHOLE, archives: 9 })
-  expect((await readCapped(packTar({ jar }))).gaps).toEqual([
-    expect.stringContaining('more than 8 levels'),
-  ])
+  expect((await readCapped(packTar({ jar }))).gaps).toEqual([expect.stringContaining('8 levels')])
 })
 
 test('reads an SBOM of 8 MiB, and no larger one', async () => {
   const sbom = '{"components":[{"purl":"pkg:maven/a/b@1"}]}'
   const read = (size) => readCapped(packZip({ 'META-INF/sbom/a.json': sbom.padEnd(size) }))
   expect(await read(8 * MIB)).toMatchObject(WHOLE)
-  expect((await read(8 * MIB + 1)).gaps).toEqual(['app.jar → META-INF/sbom/a.json is too large'])
+  expect((await read(8 * MIB + 1)).gaps).toEqual([
+    expect.stringMatching(/^app\.jar → META-INF\/sbom\/a\.json .*large/),
+  ])
 })
 
 test('reads a nested jar that is larger than the memory', async () => {

@@ -156,19 +156,26 @@ test('a site gets the advisories in a signed part, which older programs refuse b
 
   const site = await singleNode()
   const { publicKey } = await n1.json('mirror', 'key')
-  expect((await site.run('mirror', 'import', newer)).stderr).toMatch(/this server trusts: none/)
+  expect((await site.run('mirror', 'import', newer)).stderr).toContain(
+    `aether mirror trust ${publicKey}`,
+  )
   await site.json('mirror', 'trust', publicKey)
   const changed = readFileSync(newer)
   changed[changed.indexOf('X-unused.json') + 20] ^= 1
   writeFileSync(`${newer}.changed`, changed)
   expect((await site.run('mirror', 'import', `${newer}.changed`)).stderr).toMatch(/damaged/)
   expect((await site.run('mirror', 'verify', `${newer}.changed`)).stderr).toMatch(/has changed/)
-  const { stdout } = await site.run('mirror', 'import', files, newer, older, newer)
-  expect(stdout).toMatch(/imported and activated.*has newer data.*already active/s)
+  const { parts } = await site.json('mirror', 'import', files, newer, older, newer)
+  expect(parts.map(({ advisories }) => advisories)).toEqual([
+    undefined,
+    'lacking',
+    'outdated',
+    'present',
+  ])
   const { advisories: outside } = await n1.json('advisories', 'status')
   expect((await site.json('advisories', 'status')).advisories).toMatchObject({
     records: 2,
-    source: 'a bundle for a',
+    source: expect.stringMatching(/bundle.* a$/),
     checkedMs: outside.checkedMs,
     attribution: outside.attribution,
   })
