@@ -69,7 +69,7 @@ export type TakeoverLogOptions = {
 }
 
 const SERVING_MESSAGE = 'this node has taken over partitions and is now serving them'
-const NOT_SERVING_MESSAGE =
+export const NOT_SERVING_MESSAGE =
   'this node cannot become the primary of some partitions yet: too few replicas are responding'
 
 const POLL_INTERVAL_MS = 20

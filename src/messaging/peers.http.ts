@@ -120,7 +120,7 @@ export type PeerCall = {
 
 function noop(): void {}
 
-const UNREACHABLE = refuse(
+export const UNREACHABLE = refuse(
   'unavailable',
   'The node that hosts the topics cannot be reached: try again, or see aether cluster status.',
 )

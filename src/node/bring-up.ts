@@ -239,7 +239,7 @@ export class BringUp {
 const TOKEN_FILE_UNUSED =
   'the token in admin_token_file was not registered because the cluster already has an ' +
   'administrator; create a token with `aether token create`, and put it in the file'
-const NO_QUORUM =
+export const NO_QUORUM =
   'this node has no quorum: it serves only its status, its metrics and some releases. These are the releases that it already knows to be completely deployed'
 const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +

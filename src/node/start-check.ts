@@ -30,7 +30,7 @@ import { LoadedSlices, linkLastVersions } from './slices.ts'
 import { checkUpgrade, type UpgradeCheck } from './upgrade-check.ts'
 import { upgradeSteps } from './upgrade-steps.ts'
 
-const NEEDS_BUNDLED =
+export const NEEDS_BUNDLED =
   'only the bundled version of the repository accepts these settings. If another version is pinned, ' +
   'the node will not start: see aether infra list'
 

@@ -11,6 +11,7 @@ import { aether } from '../cli/fixture.ts'
 import { ClusterFixture } from '../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { commandIn } from './printed-command.ts'
+import { FULL, untilStatus } from './status-summary.ts'
 
 const PATIENCE = { timeout: 200_000, interval: 250 }
 
@@ -38,7 +39,7 @@ async function startCluster(size: number) {
   const admin = new Admin(kept.origin, token, directory)
   const status = async () => (await admin.run('cluster', 'status')).stdout
   await admin.deploy(jarPath('release'), RELEASE)
-  await expect.poll(status, PATIENCE).toContain('strength: full')
+  await untilStatus(admin, FULL)
 
   /** Runs the printed command, and returns its output. */
   async function follow(text: string, command: string, placeholders = {}) {
@@ -76,8 +77,7 @@ async function startCluster(size: number) {
   }
 
   async function expectHealthy(voters: number) {
-    const healthy = new RegExp(`quorum: ${voters} of ${voters} .*strength: full`, 's')
-    await expect.poll(status, PATIENCE).toMatch(healthy)
+    await untilStatus(admin, { ...FULL, quorum: `${voters} of ${voters}` })
     expect(await admin.digest(jarPath('release'))).toBe(sha256(RELEASE))
   }
 
@@ -121,7 +121,7 @@ for (const fault of Object.keys(FAULTS) as (keyof typeof FAULTS)[]) {
     await moveAside(advice)
     cluster.declare(lost.id, ['n1', lost.id], { join: true })
     await lost.start()
-    const waiting = await statusWith('waiting to be added')
+    const waiting = await statusWith('aether cluster add')
     expect(commandIn(waiting, 'cluster add')).toEqual(commandIn(advice, 'cluster add'))
     await follow(advice, 'cluster add')
     await expectHealthy(3)
@@ -166,7 +166,7 @@ test('a node is permanently lost: remove', async () => {
   const { lost, admin, follow, statusWith } = await startCluster(3)
   await lost.kill()
   await follow(await statusWith('cluster remove'), 'cluster remove')
-  await statusWith('quorum: 2 of 2 voters')
+  await untilStatus(admin, { quorum: '2 of 2' })
   expect(await admin.digest(jarPath('release'))).toBe(sha256(RELEASE))
 })
 

@@ -2,6 +2,7 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { excluded } from '../../src/cluster/control/exclusion.ts'
 import { partitionOf } from '../../src/cluster/map/partitioning.ts'
 import { incompleteOperation, VERSION_UNKNOWN } from '../../src/cluster/map/replica/promise.ts'
 import { localDisk } from '../../src/storage/disk.ts'
@@ -11,6 +12,7 @@ import { Admin, bytesOf, jarPath, sha256 } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
 import { ClusterFixture, type ClusterNode } from '../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
+import { FULL, including, untilStatus } from './status-summary.ts'
 
 const SLOW = { timeout: 200_000 }
 
@@ -30,37 +32,36 @@ async function startCluster(size: number, fileCount = 24) {
     await at('n1').deploy(jarPath(`app${number}`), bytes)
     files.set(jarPath(`app${number}`), sha256(bytes))
   }
-  await untilStatus(at('n1'), 'strength: full')
+  await untilStatus(at('n1'), FULL)
   return { cluster, at, files }
-}
-
-function untilStatus(admin: Admin, text: string) {
-  return expect
-    .poll(async () => (await admin.run('cluster', 'status')).stdout, SLOW)
-    .toContain(text)
 }
 
 function recover(node: ClusterNode, ...flags: string[]) {
   return aether(['cluster', 'recover', '--config', node.config, ...flags])
 }
 
+async function refusalOfRecovery(node: ClusterNode) {
+  return JSON.parse((await recover(node, '--others-are-off', '--json')).stdout).error
+}
+
 async function addEmpty(cluster: ClusterFixture, admin: Admin, id: string) {
   await cluster.empty(id)
   await cluster.node(id).start()
-  await untilStatus(admin, `${id} at `)
+  await untilStatus(admin, { waiting: including({ id }) })
   await admin.json('cluster', 'add', id)
 }
 
 test('one survivor of three goes on with all files, refuses the others, and grows', async () => {
   const { cluster, at, files } = await startCluster(3)
   const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
-  expect((await recover(n2, '--others-are-off')).stderr).toContain('another process is using')
+  const inUse = (by) => ({ cause: 'data-directory-in-use', message: expect.stringMatching(by) })
+  expect(await refusalOfRecovery(n2)).toMatchObject(inUse(RegExp.escape(n2.data)))
   await Promise.all([n1.kill(), n2.kill()])
-  expect((await recover(n2, '--others-are-off')).stderr).toContain('n3 may still be running')
+  expect(await refusalOfRecovery(n2)).toMatchObject(inUse(/\bn3 .*:\d+/))
   await n3.kill()
   expect(await recover(n2)).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/n1, n3[\s\S]*all 1024 partitions/),
+    stdout: expect.stringMatching(/n1, n3[\s\S]*n2 .* 1024 /),
     stderr: expect.stringContaining('--others-are-off'),
   })
   expect(await recover(n2, '--others-are-off')).toMatchObject({ exitCode: 0 })
@@ -69,9 +70,9 @@ test('one survivor of three goes on with all files, refuses the others, and grow
   renameSync(join(n2.data, 'consensus'), join(n2.data, 'consensus.new'))
   n2.launch()
   expect((await n2.ends()).code).toBe(1)
-  expect(n2.logTail()).toContain('Run aether cluster recover again')
+  expect(n2.logTail()).toContain('aether cluster recover')
   expect(await recover(n2)).toMatchObject({ exitCode: 0 })
-  expect((await recover(n2, '--others-are-off')).stderr).toContain('needs no recovery')
+  expect(await refusalOfRecovery(n2)).toMatchObject({ cause: 'data-directory-foreign' })
 
   await n2.start()
   await n2.ready(SLOW.timeout)
@@ -82,11 +83,11 @@ test('one survivor of three goes on with all files, refuses the others, and grow
 
   n1.launch()
   expect((await n1.ends()).code).toBe(1)
-  expect(n1.logTail()).toContain('has removed n1')
+  expect(n1.logTail()).toContain(excluded('n1', 'removed', 'n2').message)
 
   for (const id of ['n1', 'n3']) await addEmpty(cluster, at('n2'), id)
-  await untilStatus(at('n2'), 'quorum: 3 of 3')
-  await untilStatus(at('n2'), 'strength: full')
+  await untilStatus(at('n2'), { quorum: '3 of 3' })
+  await untilStatus(at('n2'), FULL)
   await n2.kill()
   for (const [path, digest] of files) await expect.poll(() => at('n3').digest(path)).toBe(digest)
 })
@@ -112,7 +113,7 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   await survivor.start()
   await survivor.ready(SLOW.timeout)
   const admin = at('n4')
-  await untilStatus(admin, `${plan.lostPartitions} of 1024 LOST`)
+  await untilStatus(admin, { hasQuorum: true, partitions: { lost: plan.lostPartitions } })
   const small = [...files].filter((_, number) => number % 2 === 0)
   for (const name of partial) expect(await admin.digest(jarPath(name))).toBe(503)
   for (const [path, digest] of small) expect([digest, 503]).toContain(await admin.digest(path))
@@ -121,15 +122,18 @@ test('partitions without a complete copy answer 503 until their loss is accepted
 
   // A new node under an old name does not stand in for what is lost.
   await addEmpty(cluster, admin, 'n1')
-  await untilStatus(admin, 'n1 receives ')
-  await untilStatus(admin, 'waiting until you accept the loss: aether cluster accept-loss')
+  const nodes = including({ node: 'n1', incoming: expect.toSatisfy((count) => count > 0) })
+  await untilStatus(admin, {
+    hasQuorum: true,
+    partitions: { lost: expect.any(Number), moves: { nodes, bytesPerSecond: 0 } },
+  })
   await cluster.node('n1').ready(SLOW.timeout)
   for (const name of partial) expect(await at('n1').digest(jarPath(name))).toBe(503)
 
   await expect.poll(async () => (await at('n1').run('cluster', 'accept-loss')).exitCode).toBe(0)
   // The second node votes once it has all data, and no data moves before the loss is accepted.
-  await untilStatus(admin, 'quorum: 2 of 2')
-  await untilStatus(admin, 'none under-replicated')
+  await untilStatus(admin, { quorum: '2 of 2' })
+  await untilStatus(admin, { isReplicated: true })
   const kept = new Map<string, string>()
   for (const [path, digest] of small) {
     const found = await admin.digest(path)
@@ -140,7 +144,7 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   expect(partial.filter((name) => kept.has(jarPath(name)))).not.toEqual([])
 
   // The new node has fetched all of it, and can be the next survivor.
-  await untilStatus(admin, 'none under-replicated')
+  await untilStatus(admin, { isReplicated: true })
   await cluster.close()
   const next = cluster.node('n1')
   expect((await recover(next, '--others-are-off')).stdout).toContain('all 1024 partitions')
@@ -160,7 +164,7 @@ test('after the rollback of a majority, one side is recovered and the other salv
   for (const { data } of [n1, n2]) cpSync(data, `${data}.copy`, { recursive: true })
   await start(n1, n2, n3)
   await at('n3').deploy(jarPath('forgotten'), forgotten)
-  await untilStatus(at('n3'), 'strength: full')
+  await untilStatus(at('n3'), FULL)
   await n3.stop()
   await killAll()
   for (const { data } of [n1, n2]) {
@@ -174,7 +178,7 @@ test('after the rollback of a majority, one side is recovered and the other salv
   await n3.start()
   expect(await ended).toMatchObject([{ code: 1 }, { code: 1 }])
   expect(n1.logTail()).toContain('aether salvage')
-  await untilStatus(at('n3'), 'history: CONFLICT, the disk of n')
+  await untilStatus(at('n3'), { members: including({ conflict: 'rolled-back' }) })
   await n3.stop()
   expect(await recover(n3, '--others-are-off')).toMatchObject({ exitCode: 0 })
   const salvaged = await aether(['salvage', `${n1.data}.salvaged`, '--config', n1.config])

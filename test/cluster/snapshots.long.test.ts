@@ -3,6 +3,7 @@ import { execSync } from 'node:child_process'
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { nodeRemovalWarning } from '../../src/api-types/data-directories.ts'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { Admin, bytesOf, jarPath, sha256 } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
@@ -10,6 +11,7 @@ import { ClusterFixture } from '../support/fixture/cluster.ts'
 import { moduleJarOf } from '../support/fixture/jar.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { commandIn } from './printed-command.ts'
+import { FULL, untilStatus } from './status-summary.ts'
 
 const PATIENCE = { timeout: 200_000, interval: 500 }
 
@@ -44,7 +46,7 @@ test('the advice of the stopped node restores the cluster and its applications',
     await moduleJarOf('export const slice = {}'),
   )
   writeFileSync(join(directory, 'shop.toml'), BLUEPRINT)
-  await expect.poll(status, PATIENCE).toContain('strength: full')
+  await untilStatus(admin, FULL)
   await admin.json('blueprint', 'apply', 'shop.toml')
 
   // The snapshot of n2 is the only one with this file.
@@ -53,15 +55,16 @@ test('the advice of the stopped node restores the cluster and its applications',
   await start(...nodes)
   const later = bytesOf('later', 1_000)
   await admin.deploy(jarPath('later'), later)
-  await expect.poll(status, PATIENCE).toContain('strength: full')
+  await untilStatus(admin, FULL)
   await kept.stop()
   await powerOff()
   execSync(`rm -r ${n1.data} && mv ${n1.data}.snapshot ${n1.data}`)
   await kept.start()
   n1.launch()
   expect((await n1.ends()).code).toBe(1)
-  expect(n1.logTail()).toContain('Restore all machines from snapshots')
-  await expect.poll(status, PATIENCE).toContain('"Restore all machines from snapshots"')
+  const salvageAndRecover = /aether salvage.*aether cluster recover/s
+  expect(n1.logTail()).toMatch(salvageAndRecover)
+  await expect.poll(status, PATIENCE).toMatch(salvageAndRecover)
   expect(await status()).not.toMatch(/cluster (remove|drain|add)/)
 
   await kept.stop()
@@ -76,12 +79,13 @@ test('the advice of the stopped node restores the cluster and its applications',
   const invited = await outputOf(...commandIn(advice, 'cluster invite'))
   const joined = await aether([...commandIn(invited, 'cluster join'), '--config', n1.config])
   expect(joined.exitCode, joined.stderr).toBe(0)
-  expect(joined.stderr).toMatch(/only copy.*shop\.hello/)
+  const [id] = /shop\.hello\.\d+/.exec(joined.stderr)
+  expect(joined.stderr).toContain(nodeRemovalWarning('n1', [{ id, node: 'n1' }]))
   await start(n1)
-  await expect.poll(status, PATIENCE).toMatch(/quorum: 2 of 2.*strength: full/s)
+  await untilStatus(admin, { ...FULL, quorum: '2 of 2' })
   expect(await new Admin(n1.origin, token, directory).digest(jarPath('later'))).toBe(sha256(later))
 
-  const printed = async () => /run this on n1: `(.+?)`/.exec(await shop())?.[1]
+  const printed = async () => /\bn1\b[^`\n]*`(.+?)`/.exec(await shop())?.[1]
   const move = await vi.waitUntil(printed, PATIENCE)
   execSync(move.replace('<old data directory>', `${n1.data}.old`))
   const state = async () => (await admin.json('blueprint', 'status', 'shop')).state

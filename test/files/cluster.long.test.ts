@@ -64,10 +64,7 @@ test('what was confirmed is there after a node has lost its power', async () => 
   }
   await expect.poll(metrics).toMatch(/^files_requests_total\{.*operation="PutObject"/m)
   const unknown = await site.run(['files', 'key', 'shoq'])
-  expect([unknown.exitCode, unknown.stderr]).toEqual([
-    1,
-    expect.stringContaining('blueprints that do: shop'),
-  ])
+  expect([unknown.exitCode, unknown.stderr]).toEqual([1, expect.stringMatching(/shoq.*\bshop\b/)])
 })
 
 test('three nodes add to one object without losing an update', async () => {

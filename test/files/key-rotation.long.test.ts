@@ -48,7 +48,7 @@ test('both keys work until the old one is retired, which waits for the instances
   await expect.poll(() => site.keyOf('shop')).not.toEqual(old)
   const fresh = await site.keyOf('shop')
   await expect.poll(() => outcomesWith(fresh)).toEqual(['ok', 'ok', 'ok'])
-  expect(await refusalOf('files rotate-key shop')).toContain('already being rotated')
+  expect(await refusalOf('files rotate-key shop')).toMatch(/409.*aether files retire-key shop/s)
   expect(await refusalOf('files retire-key shop')).toMatch(/shop\.idle\.\d.*--force/s)
   expect((await site.run(['doctor'])).stdout).toContain('aether files retire-key shop')
   await apply()
@@ -63,7 +63,7 @@ test('both keys work until the old one is retired, which waits for the instances
   expect(await outcomesWith(fresh)).toEqual(['ok', 'ok', 'ok'])
 
   await site.succeed('blueprint delete shop')
-  expect(await refusalOf('blueprint apply shop.toml')).toContain('the data in files')
+  expect(await refusalOf('blueprint apply shop.toml')).toMatch(/\bfiles\b.*--inherit/s)
   await site.succeed('blueprint apply shop.toml --inherit')
   await site.served()
   expect(site.credentials).toEqual(fresh)

@@ -40,7 +40,7 @@ describe.skipIf(isMissing)('a plain client', () => {
     const { url, token } = await startServer()
     expect(await client([url, token])).toBe(`[${VERSION}]\nfalse\n`)
     expect(await client([url, 'aether_wrong'])).toContain('CallException: artifact-repo.versions')
-    expect(await client([])).toContain('AETHER_URL is not set')
+    expect(await client([])).toMatch(/Exception: .*AETHER_URL/)
   })
 
   test('takes any certificate from its own node, and from no other', async () => {

@@ -96,13 +96,13 @@ describe.skipIf(isMissing)('a new project in Java', () => {
     const { cwd } = project
     const { child, says, told } = develop(project)
     try {
-      await says(/running after.*Press Ctrl-C to stop/s)
+      await says(/\/api\/place-order.*Ctrl-C/s)
       const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
       expect(await order(url)).toBe('book')
 
       const source = join(cwd, 'src/main/java/org/example/PlaceOrderSlice.java')
       edit(source, 'order.item()', 'org.apache.commons.lang3.StringUtils.reverse(order.item())')
-      await says(/cannot be built:\nsrc\/main\/java\/org\/example\/PlaceOrderSlice.java:\[\d+/)
+      await says(/\nsrc\/main\/java\/org\/example\/PlaceOrderSlice.java:\[\d+/)
       expect(await order(url)).toBe('book')
 
       const lang = '<groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId>'
@@ -165,7 +165,7 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
     const debugPort = await freePort()
     const { child, says, told } = develop(project, '--debug-port', `${debugPort}`)
     try {
-      await says(/running after.*attach a debugger to place-order.*Press Ctrl-C to stop/s)
+      await says(new RegExp(`place-order.* 127.0.0.1:${debugPort}\\n.*Ctrl-C`))
       const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
       expect(await greetDebugger(debugPort)).toBe('JDWP-Handshake')
 

@@ -81,10 +81,10 @@ test.skipIf(missingMaven())('runs with either library, and keeps its values', as
   await applyWith(VERSION)
   // The classes are compiled for Java 17, so only the library needs more.
   appendFileSync(join(cwd, 'a.toml'), '\njava = 21')
-  await expect(command('blueprint', 'apply', 'a.toml')).rejects.toThrow('needs Java 25 or newer')
+  await expect(command('blueprint', 'apply', 'a.toml')).rejects.toThrow(/java = 21.*java = 25/)
   expect(await call('kept')).toEqual({ days: ['MONDAY'], from: '2026-01-05T08:00:00Z' })
   await aether(['call', 'rota', 'overflow'], { env, cwd })
   await expect
     .poll(() => command('logs', 'a'), { timeout: 30_000 })
-    .toContain('ran out of memory (Java heap space)')
+    .toMatch(/ -- .*Java heap space/)
 })

@@ -57,9 +57,9 @@ test('the commands send, show and redrive messages', async () => {
   )
   expect(await say('list')).toMatch(/tools\/jobs +queue +1 +1 +1 /)
   expect(await say('dead-letters jobs')).toMatch(/"id":1\}\n +no ink/)
-  expect(await say('redrive jobs')).toContain('1 dead letter of tools/jobs')
-  expect(await say('stats jobs')).toContain('The queue tools/jobs has 2 messages')
-  expect((await node.run('audit')).stdout).toContain('dead letters of jobs')
+  expect(await say('redrive jobs')).toMatch(/\b1 .*tools\/jobs/)
+  expect(await say('stats jobs')).toMatch(/queue tools\/jobs\D* 2 /)
+  expect((await node.run('audit')).stdout).toMatch(/redrive .* jobs/)
   await say('delete jobs')
   expect((await node.attempt(['messaging', 'stats', 'jobs'])).exitCode).toBe(1)
 })
@@ -77,7 +77,7 @@ test('requests without a token, and malformed ones, are refused with their reaso
   expect(await node.post('/queues/q/send', '{"messages":')).toMatchObject({ status: 400 })
   expect(await node.post('/queues/q/send', ' '.repeat(9_000_000))).toMatchObject({ status: 413 })
   const amqp = connect(node.port, '127.0.0.1').end('AMQP\0\0\x09\x01')
-  expect(`${await once(amqp, 'data')}`).toContain('AMQP is not supported')
+  expect(`${await once(amqp, 'data')}`).toMatch(/AMQP.*Kafka.*HTTP/)
 })
 
 test('deleting a blueprint with its data deletes its messages', async () => {

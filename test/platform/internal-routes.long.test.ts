@@ -76,8 +76,10 @@ test('a router whose internal port is in use serves public routes, and apply rej
   const node = await startNode(other.address().port)
   await node.apply('shop', shop('first', false))
   expect(await node.get('/stock/')).toContain('first')
-  expect((await tryApply(node, shop('first'))).stderr).toContain('has no listener for internal')
-  expect((await node.ok('logs http-routing')).stdout).toContain('Set internal_port in [routing]')
+  expect((await tryApply(node, shop('first'))).stderr).toContain('internal_port')
+  expect((await node.ok('logs http-routing')).stdout).toMatch(
+    new RegExp(`${other.address().port}.*internal_port`),
+  )
 })
 
 test.skipIf(lacks('prometheus'))(

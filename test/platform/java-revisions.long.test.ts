@@ -95,8 +95,8 @@ describe('a node with several Javas', { shuffle: false }, () => {
     await start()
 
     await expect.poll(async () => (await status()).slices[0].java).toBe(real.version)
-    const { stdout } = await succeed('blueprint apply shop.toml')
-    expect(stdout).toContain(`runtime: app on Java ${real.version}`)
+    const { stdout } = await succeed('blueprint apply shop.toml --json')
+    expect(JSON.parse(stdout).slices).toMatchObject([{ name: 'app', java: real.version }])
     expect((await status()).instances).toMatchObject([{ pid }])
     await succeed('blueprint restart shop')
     expect(await lastJava()).toBe(`${real.version}`)
@@ -116,7 +116,9 @@ describe('a node with several Javas', { shuffle: false }, () => {
     write('shop', '')
     await succeed('blueprint apply shop.toml')
     javas.remove(99)
-    const missing = 'app needs Java 99, which is missing on'
+    await expect.poll(async () => (await status()).missingJavas).toHaveLength(1)
+    const [missing] = (await status()).missingJavas
+    expect(missing).toMatch(/app .*Java 99/)
     expect((await run('blueprint restart shop')).stderr).toContain(missing)
     expect((await succeed('blueprint status shop')).stdout).toContain(missing)
     const { stdout, stderr } = await succeed('blueprint apply shop.toml')
@@ -153,8 +155,8 @@ test('an error names the classifier that exists, also if the main jar is a libra
   const library = node.write('library.jar', await jarOf([], [['App.class', '']]))
   await node.ok(`${deploy} --classifier runner`, join(cwd, 'app.jar'))
   await node.ok(`${deploy} --classifier sources`, library)
-  const hint = 'the classifier runner. To run it, write "g:app:1:runner"'
+  const hint = '"g:app:1:runner"'
   expect((await node.run('run g:app:1 --no-port')).stderr).toContain(hint)
   await node.ok(`${deploy} --classifier=`, library)
-  expect((await node.run('run g:app:1 --no-port')).stderr).toMatch(RegExp(`is a library.*${hint}`))
+  expect((await node.run('run g:app:1 --no-port')).stderr).toMatch(RegExp(`Main-Class.*${hint}`))
 })

@@ -2,6 +2,7 @@ import { execSync } from 'node:child_process'
 import { chownSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { nodeRemovalWarning } from '../../src/api-types/data-directories.ts'
 import { isSliceUser } from '../../src/platform/isolation/index.ts'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { startServer } from '../support/fixture/server.ts'
@@ -44,7 +45,7 @@ test('an instance waits for its missing directory, and both commands in its stat
       status = (await node.run('blueprint status shop')).stdout
       return status
     }
-    await expect.poll(readStatus, PATIENCE).toContain('waits for its data directory')
+    await expect.poll(readStatus, PATIENCE).toContain('aether blueprint delete-data')
     await expect.poll(listed, PATIENCE).toContain('attached, missing')
     expect(status).toContain('degraded')
     expect(existsSync(join(data, path, 'data'))).toBe(false)
@@ -56,7 +57,8 @@ test('an instance waits for its missing directory, and both commands in its stat
   await node.apply('shop', BLUEPRINT)
   await expect.poll(response, PATIENCE).toBe('starts: 1')
   const member = (await node.json('cluster status')).self
-  expect((await node.run(`cluster remove ${member}`)).stderr).toMatch(/only copy.*shop\.app\.1/)
+  const warning = nodeRemovalWarning(member, [{ id: 'shop.app.1', node: member }])
+  expect((await node.run(`cluster remove ${member}`)).stderr).toContain(warning)
 
   const old = join(node.directory, 'old')
   const [restore] = await moveAside(old)
@@ -68,7 +70,7 @@ test('an instance waits for its missing directory, and both commands in its stat
   execSync(restore.replace('<old data directory>', old))
   await expect.poll(response, PATIENCE).toBe('starts: 2')
   await expect.poll(listed, PATIENCE).not.toContain('missing')
-  expect((await node.run('blueprint delete-data shop.app.1')).stderr).toContain('is in use')
+  expect(await node.error('blueprint delete-data shop.app.1')).toMatchObject({ cause: 'conflict' })
 
   const [, discard] = await moveAside(join(node.directory, 'lost'))
   await node.ok(discard.replace('aether ', ''))

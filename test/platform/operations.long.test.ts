@@ -1,5 +1,6 @@
 /** Environments and daily operations, with real processes. */
 import { beforeAll, describe, expect, test } from 'vitest'
+import { including } from '../cluster/status-summary.ts'
 import { TeamNode } from './team-node.ts'
 
 const node = new TeamNode()
@@ -54,12 +55,12 @@ describe('one jar as web and worker', { shuffle: false }, () => {
   })
 
   test('short names stay in their environment, and with their first owner', async () => {
-    expect(await node.call('staging/web stageOf', 'billing')).toContain(
-      "no slice 'billing' in the environment staging",
+    expect(await node.call('staging/web stageOf', 'billing')).toMatch(
+      /'billing'.* staging\b.*billing\/billing/,
     )
     expect(await node.call('staging/web stageOf', 'billing/billing')).toBe('production')
     const copy = await node.apply('a-copy', sliceOf('billing', 'staging'))
-    expect(copy.stderr).toContain('still go to billing/billing')
+    expect(copy.stderr).toMatch(/billing\/billing.*a-copy\/billing/)
     expect(await node.call('web stageOf', 'billing')).toBe('production')
     await node.apply('a-copy', `environment = "staging"\n${sliceOf('billing', 'staging')}`)
     expect(await node.call('staging/web stageOf', 'billing')).toBe('staging')
@@ -92,13 +93,18 @@ describe('one jar as web and worker', { shuffle: false }, () => {
 
   test('scale rejects instances that have no room', async () => {
     await node.apply('large', '[slices."com.acme:shop:1"]\ninstances = 0\nmemory = "500GB"')
-    expect((await node.run('blueprint scale large shop 100')).stderr).toContain('cannot be placed')
+    expect((await node.run('blueprint scale large shop 100')).stderr).toMatch(/ 100 .*memory/)
   })
 
   test('the status keeps the reason for a crash after the instance has recovered', async () => {
     await node.call('shop/worker crash')
-    const status = async () => (await node.ok('blueprint status shop')).stdout
-    await expect.poll(status).toMatch(/is healthy.*last crash of shop.worker.\d+, .* code 7/s)
+    const crashed = {
+      slice: 'worker',
+      lastCrash: { atMs: expect.any(Number), reason: expect.stringMatching(/ 7\b/) },
+    }
+    await expect
+      .poll(() => node.json('blueprint status shop'))
+      .toMatchObject({ state: 'healthy', instances: including(crashed) })
   })
 
   test('logs --since prints all lines from that time on, or says that some are missing', async () => {
@@ -106,10 +112,10 @@ describe('one jar as web and worker', { shuffle: false }, () => {
     await node.call('shop/worker say', 'before')
     await expect.poll(() => logs()).toContain('before')
     const since = ['--since', new Date().toISOString()]
-    expect(await logs(...since)).toContain('has no output since')
+    expect(await logs(...since, '--json')).toBe('')
     await node.call('shop/worker say', Array(150).fill('after').join('\n'))
     await expect.poll(() => logs(...since)).toMatch(/^(.* after\n){150}$/)
-    expect(await logs(...since, '-n', '5')).toContain('only the newest 5 lines')
+    expect(await logs(...since, '-n', '5')).toMatch(/ -- .* 5 /)
   })
 
   test('an instance is killed at the end of its stop_timeout', async () => {

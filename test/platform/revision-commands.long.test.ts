@@ -34,17 +34,19 @@ test('a detached directory is announced, listed, and removed only by its command
     node.apply('shop', store(`data = true\ninstances = ${count}`), ...flags)
   await apply(2)
   const { stderr } = await apply(1, '--dry-run')
-  expect(stderr.match(/detaches the data directory \S+/g)).toEqual([
-    'detaches the data directory shop.store.2',
-  ])
-  expect((await apply(1)).stdout).toContain('detached data directories: shop.store.2 on ')
+  expect(stderr.match(/shop\.store\.\d+(?=.*aether blueprint data)/g)).toEqual(['shop.store.2'])
+  const { detachedDirectories } = JSON.parse((await apply(1, '--json')).stdout)
+  expect(detachedDirectories).toMatchObject([{ id: 'shop.store.2' }])
   expect(await listed('shop')).toEqual(['shop.store.1 attached', 'shop.store.2 detached'])
-  expect((await apply(2, '--dry-run')).stderr).toContain('attaches the data directory shop.store.2')
+  expect((await apply(2, '--dry-run')).stderr).toMatch(/shop\.store\.2(?!.*aether blueprint data)/)
 
-  expect(await errorOf('blueprint delete-data shop.store.1')).toMatch(
-    /shop\.store\.1 .*in use.*409/,
-  )
-  expect(await errorOf('blueprint delete-data shop.store.9')).toContain('no data directory')
+  expect(await node.error('blueprint delete-data shop.store.1')).toMatchObject({
+    statusCode: 409,
+    message: expect.stringContaining('shop.store.1'),
+  })
+  expect(await node.error('blueprint delete-data shop.store.9')).toMatchObject({
+    cause: 'not-found',
+  })
   expect(exists('shop.store.2')).toBe(true)
   await node.ok('blueprint delete-data shop.store.2')
   await expect.poll(() => listed('shop')).toEqual(['shop.store.1 attached'])
@@ -64,13 +66,13 @@ test('data outlasts a plain delete, and delete --data removes it afterwards', as
   expect(await listed('ledger')).toEqual(['ledger.store.1 detached'])
   expect(await errorOf('blueprint apply ledger.toml')).toMatch(/data directories.*--inherit/s)
   expect((await node.apply('ledger', text, '--dry-run', '--inherit')).stderr).toContain(
-    'reattaches',
+    'ledger.store.1',
   )
 
-  expect((await node.ok('blueprint delete ledger --data')).stdout).toContain('The data of ledger')
+  expect(await node.json('blueprint delete ledger --data')).toMatchObject({ revision: 0 })
   await expect.poll(() => listed('ledger')).toEqual([])
   expect(exists('ledger.store.1')).toBe(false)
-  expect(await errorOf('blueprint delete ledger --data')).toContain('there is no blueprint')
+  expect(await node.error('blueprint delete ledger --data')).toMatchObject({ cause: 'not-found' })
   await node.apply('ledger', text)
   expect(await node.get('/')).toBe('1')
 })
@@ -88,7 +90,7 @@ test('delete --data empties caches that keep running for another blueprint', asy
     (await node.json('cache list')).caches.flatMap(({ name, entries }) => (entries ? name : []))
   await node.ok('blueprint delete gone')
   expect(await filled()).toEqual(['gone/0', 'kept/0'])
-  expect(await errorOf('blueprint apply gone.toml')).toContain('the data in caching')
+  expect(await errorOf('blueprint apply gone.toml')).toMatch(/caching.*--inherit/s)
   await node.ok('blueprint delete gone --data')
   await expect.poll(filled).toEqual(['kept/0'])
 })
@@ -99,9 +101,12 @@ test('a rollback to a blocked version needs --allow-blocked', async () => {
   await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
   const refusal = await errorOf('blueprint rollback risky')
   expect(refusal).toMatch(/store .*blocked.*leaks passwords/)
-  const { stdout, stderr } = await node.ok(/aether (blueprint rollback .*)/.exec(refusal)[1])
+  const { stdout, stderr } = await node.ok(
+    /aether (blueprint rollback .*)/.exec(refusal)[1],
+    '--json',
+  )
   expect(stderr).toMatch(/note: store .*blocked.*leaks passwords/)
-  expect(stdout).toContain('is healthy')
+  expect(JSON.parse(stdout).state).toBe('healthy')
 })
 
 test('run replaces its own blueprint, and one from a file only with --replace', async () => {
@@ -136,9 +141,11 @@ test("a request for staging's host does not reach production", async () => {
   }
   await apply('production', '', '/cart/*')
   const staged = await apply('staging', 'environment = "qa"\nroute_host = "qa.test"', '/api/*')
-  expect(staged.stderr).toContain('requests for qa.test do not reach the routes of production')
-  const { stdout } = await node.run('route test GET http://qa.test/cart/')
-  expect(stdout).toContain('another environment')
+  expect(staged.stderr).toMatch(/qa\.test .* production\b.*\[routing]/)
+  const { stdout } = await node.run('route test GET http://qa.test/cart/ --json')
+  expect(JSON.parse(stdout).others).toContainEqual(
+    expect.objectContaining({ why: 'other-environment' }),
+  )
   await expect.poll(() => node.get('/api/', { host: 'qa.test' })).toBe('served')
   expect(await node.get('/cart/', { host: 'shop.test' })).toBe('served')
   expect(await node.get('/cart/', { host: 'qa.test' })).toContain('404')

@@ -69,14 +69,18 @@ function slice(word: string, code = ''): Promise<string> {
 async function runHello(...flags: string[]) {
   onTestFinished(deleteHello)
   const ran = await run('run', await slice('hello'), ...flags, ...AT_ONCE)
-  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
+  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('healthy') })
   const [address] = /http:\S+\/hello/.exec(ran.stdout)
   return async (path: string) => (await fetch(address + path)).text()
 }
 
+async function blueprints() {
+  return JSON.parse((await run('blueprint', 'list', '--json')).stdout).blueprints
+}
+
 async function deleteHello(): Promise<void> {
   await run('blueprint', 'delete', 'hello')
-  await until(async () => (await run('blueprint', 'list')).stdout.includes('No blueprints'))
+  await until(async () => (await blueprints()).length === 0)
 }
 
 test('a jar runs with one command', async () => {
@@ -104,7 +108,7 @@ test('one that crashes a second after it has opened its port replaces nothing', 
   const pid = await ask('/pid')
   const brief = await slice('brief', 'setTimeout(() => process.exit(7), 1_000)')
   const { exitCode, stderr } = await run('run', brief)
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('exited with code 7')])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('code 7')])
   expect(await ask('/pid')).toBe(pid)
 })
 
@@ -128,7 +132,7 @@ test('one that crashes starts again, and its log tells of it', async () => {
   await ask('/crash').catch(() => {})
   await expect.poll(() => ask('/')).toBe('hello / /hello')
   const { stdout } = await run('logs', 'hello')
-  expect(stdout).toMatch(/hello is up[\s\S]*exited with code 3[\s\S]*hello is up/)
+  expect(stdout).toMatch(/hello is up[\s\S]* -- .*code 3[\s\S]*hello is up/)
 })
 
 test('it has no rights in the repository, though the node is open on loopback', {
@@ -207,7 +211,7 @@ name = "bad"
   )
   const { exitCode, stderr } = await run('blueprint', 'apply', 'bad.toml')
   expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/line 4: .*no Main-Class/)
+  expect(stderr).toMatch(/line 4: .*Main-Class/)
   expect(stderr).toMatch(/line 4: .*aether secret set nobody/)
   expect(stderr).toMatch(/line 5: .*missing/)
 })
@@ -219,7 +223,7 @@ test('a service that is nowhere is named, with those that there are', async () =
   )
   const { stderr } = await run('blueprint', 'apply', 'cached.toml')
   expect(stderr).toMatch(
-    /Blueprint deployment failed:\n\nRequired infrastructure service 'caching' not found\.\n\nAvailable services in infrastructure repository:\n {2}- artifact-repo \(v\S+\)\n(?: {2}- greeter .*\n)? {2}- http-routing \(v\S+\)\n\nTo add caching service:\n {2}aether infra install caching/,
+    /'caching'.*artifact-repo \(v\S+\).*http-routing \(v\S+\).*aether infra install caching/s,
   )
 })
 
@@ -236,7 +240,7 @@ test('a service of your own is installed from its jar, without a POM', async () 
 test('a blueprint that is deleted leaves nothing running', async () => {
   const ask = await runHello()
   expect((await run('blueprint', 'delete', 'hello')).exitCode).toBe(0)
-  await expect.poll(async () => (await run('blueprint', 'list')).stdout).toContain('No blueprints')
+  await expect.poll(blueprints).toEqual([])
   await until(() =>
     ask('/').then(
       () => false,
@@ -251,7 +255,5 @@ test('the last routed blueprint is gone as soon as it has answered its requests'
   await expect.poll(async () => (await run('logs', 'hello')).stdout).toContain('slow request')
   await run('blueprint', 'delete', 'hello')
   expect(await answer).toBe('hello /slow /hello')
-  await expect
-    .poll(async () => (await run('blueprint', 'list')).stdout, { timeout: 15_000 })
-    .toContain('No blueprints')
+  await expect.poll(blueprints, { timeout: 15_000 }).toEqual([])
 })

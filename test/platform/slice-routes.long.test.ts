@@ -63,7 +63,7 @@ test('a slice that wants a route of another one does not start, and the command 
     })`
   await store('rival', source)
   const { exitCode, stderr } = await apply('rival')
-  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/items.* belongs to .*"routes"/)])
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/items.*"routes"/)])
   const answer = await sendTo(router, `${router}/items/7`)
   expect(await answer.json()).toEqual({ route: 'item', id: '7' })
 })

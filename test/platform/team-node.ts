@@ -52,6 +52,13 @@ export class TeamNode {
     return JSON.parse((await this.ok(words, '--json')).stdout)
   }
 
+  /** Returns the `error` in the JSON of a command that has to fail. */
+  async error(words) {
+    const { exitCode, stdout } = await this.run(words, '--json')
+    expect(exitCode, stdout).not.toBe(0)
+    return JSON.parse(stdout).error
+  }
+
   /** Calls `<service> <method>`, and returns the result or the error text. */
   async call(target, input = {}) {
     const { exitCode, stdout, stderr } = await this.run(`call ${target}`, JSON.stringify(input))

@@ -234,4 +234,4 @@ function expiryAt(client: Client, index: number): number {
   return ttlMs === 0 ? 0 : client.nowMs + ttlMs
 }
 
-const OUTDATED = 'ERR another process leads this cache now'
+export const OUTDATED = 'ERR another process leads this cache now'

@@ -255,7 +255,7 @@ export type LivenessOptions = {
  */
 const LATE_TICK_MS = 200
 
-const STALLED_MESSAGE =
+export const STALLED_MESSAGE =
   'this node has stalled, so its responses and heartbeats were late; give it more CPU, unless its machine was paused or is swapping'
 const DOWN_AFTER_STALLS_MESSAGE =
   'a member is down: it has stalled recently and is not responding, so other nodes are taking over its partitions'

@@ -257,7 +257,7 @@ type ChangeOutcome =
 
 const ADDED_MESSAGE = 'added a node that requested to join, because auto_join is set'
 
-const ALL_UPGRADED_MESSAGE =
+export const ALL_UPGRADED_MESSAGE =
   'all members are upgraded: new cluster features are now enabled, and nodes can no longer be downgraded'
 
 /** Interval of the automatic changes: half a second, which is soon enough for promotions. */

@@ -10,7 +10,9 @@ type ProblemResponse = {
 /** Default `Retry-After` delay, about the duration of a failover. */
 const RETRY_AFTER_S = 3
 
-const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly title: string }>> = {
+export const STATUS: Readonly<
+  Record<RefusalKind, { readonly status: number; readonly title: string }>
+> = {
   invalid: { status: 400, title: 'Bad request' },
   policy: { status: 400, title: 'Not allowed by the repository policy' },
   'read-only': { status: 405, title: 'Read only' },

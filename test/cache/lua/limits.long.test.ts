@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { ExhaustionFault, LimitFault } from '../../../src/cache/lua/fault.ts'
 import {
   compileScript,
   newRun,
@@ -14,7 +15,7 @@ function resultOf(source: string): Value {
   return runScript(compileScript(source), newRun(Table.of({ redis })))
 }
 
-const LONG = 'the script exceeded its execution limit'
+const LONG = ExhaustionFault
 
 test.each([
   ['for i = 1, 1e9 do end', LONG],
@@ -28,8 +29,8 @@ test.each([
   ['local t = {} for i = 1, 8e4 do t[i] = i end while true do t = { unpack(t) } end', LONG],
   ['("a"):rep(1e5):find(("a*"):rep(30) .. "b")', LONG],
   ['("a"):rep(1e6):find("b" .. ("a"):rep(1e5), 1, true)', LONG],
-  ['local s = "x" while true do s = s .. s end', 'user_script:1: a string is too long'],
-  ['return ("x"):rep(1e9)', 'user_script:1: a string is too long'],
+  ['local s = "x" while true do s = s .. s end', /^user_script:1: .*string/],
+  ['return ("x"):rep(1e9)', /^user_script:1: .*string/],
   ['return ("%s"):rep(99):format(("x"):rep(1e6))', /^user_script:1: bad argument #2/],
   ['local function f() return 1 + f() end f()', 'user_script:1: stack overflow'],
   ['return ("a"):find(("a?"):rep(1e4))', 'user_script:1: stack overflow'],
@@ -79,5 +80,5 @@ test('what one script does to the library, another does not see', () => {
 
 test('a list ends before copying it could take all memory', () => {
   const table = new Table(Array(8_000_000).fill(1))
-  expect(() => table.set(table.length + 1, 1)).toThrow('a table is too long')
+  expect(() => table.set(table.length + 1, 1)).toThrow(LimitFault)
 })

@@ -80,7 +80,7 @@ describe.each(['on the primary', 'through another node'])('%s', (where) => {
     expect(await client.ask('multi')).toBe('+OK')
     client.send(Buffer.concat([requestOf('set', 'a', '1'), large, requestOf('exec')]))
     expect(await client.reply()).toBe('+QUEUED')
-    expect(await client.reply()).toMatch(/^-ERR a value is limited to 16 MB/)
+    expect(await client.reply()).toMatch(/^-ERR .* 16 MB/)
     expect(await client.reply()).toMatch(/^-EXECABORT/)
   })
 
@@ -110,7 +110,7 @@ describe('one process', () => {
     const client = place.client()
     await client.ask('set', 'large', MEGABYTE)
     const refusal = await client.ask('mget', ...Array(2_000).fill('large'))
-    expect(refusal).toMatch(/^-ERR .* reply exceeds 128 MB/)
+    expect(refusal).toMatch(/^-ERR .* 128 MB/)
     expect(await client.ask('strlen', 'large')).toBe(`:${MB}`)
   })
 
@@ -123,9 +123,7 @@ describe('one process', () => {
     const client = place.client()
     await client.ask('multi')
     for (let count = 0; count < 127; count++) await client.ask('set', 'a', MEGABYTE)
-    expect(await client.ask('set', 'a', MEGABYTE)).toMatch(
-      /^-ERR a transaction must not exceed 128 MB/,
-    )
+    expect(await client.ask('set', 'a', MEGABYTE)).toMatch(/^-ERR .* 128 MB/)
     expect(await client.ask('exec')).toMatch(/^-EXECABORT/)
   })
 

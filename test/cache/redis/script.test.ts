@@ -71,6 +71,11 @@ test('a rate limiter counts within its window', async () => {
   expect(await client.ask('eval', LIMIT, '1', 'f', '1', '5')).toBe('*2 :1 :5000')
 })
 
+test('a script that exceeds a limit says that its writes are undone', async () => {
+  const reply = await client.ask('eval', "redis.call('set', 'g', 1) return ('x'):rep(1e9)", '0')
+  expect(reply).toMatch(/^-ERR user_script:1: a string is too long; its writes were undone/)
+})
+
 test('a script reads the time of the caches', async () => {
   place.nowMs = 2_005_000
   expect(await client.ask('eval', "return redis.call('TIME')", '0')).toBe('*2 $4 2005 $1 0')

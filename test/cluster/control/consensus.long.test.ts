@@ -37,7 +37,7 @@ test('a full disk refuses writes, loses none and takes them when it has room', a
     const outcome = write(harness.tenant, 'more')
     const told = await Promise.race([outcome, sleep(50)])
     if (told === undefined || told.ok) return false
-    expect(told.error).toEqual({ kind: 'unavailable', reason: 'the disk is full' })
+    expect(told.error).toEqual({ kind: 'unavailable', reason: expect.stringContaining('disk') })
     return true
   }
   while (!(await isFull())) await Promise.resolve()

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { NO_TRANSACTIONS } from '../../../src/messaging/kafka/unsupported.ts'
 import { batchHeader } from '../../../src/messaging/records/index.ts'
 import { isInstalled, missingMaven, run } from '../../system/clients/maven.ts'
 import { endProgram, KafkaTools, kafkaClassPath, SHORT_LIVED } from './apache-kafka.ts'
@@ -94,9 +95,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)("Kafka's tools", ()
 
   test('are told what is not supported', async () => {
     const produce = 'ProducerPerformance --topic t --num-records 1 --record-size 1 --throughput -1'
-    expect(await tool(`${produce} --transactional-id one`)).toContain(
-      "support Kafka's transactions",
-    )
+    expect(await tool(`${produce} --transactional-id one`)).toContain(NO_TRANSACTIONS)
     const consume = 'consumer.ConsoleConsumer --topic t --max-messages 1'
     expect(await tool(consume, 'group.protocol=consumer')).toContain('group.protocol=classic')
   })

@@ -41,9 +41,7 @@ test('instances follow a rise and a fall of the load, and each decision has its 
   await offer(cluster, 0.3, 110)
   expect(stepsOf(cluster).at(-1)).toMatch(/→2$/)
   expect(cluster.running('web')).toHaveLength(2)
-  expect(cluster.blueprint().scaled.decisions[0].reason).toMatch(
-    /^at least 1\.\d+ cores in use for 10 s, with a target of 0\.7 per instance$/,
-  )
+  expect(cluster.blueprint().scaled.decisions[0].reason).toMatch(/ 1\.\d+ cores .* 10 s.* 0\.7 /)
 })
 
 test('it stops at the memory that exists, and says so once', async () => {

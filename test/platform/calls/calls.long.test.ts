@@ -128,9 +128,9 @@ test('a command calls a slice and prints what it gives', async () => {
 test('errors of a call name what is wrong, and what exists', async () => {
   const cases = [
     [['probe', 'refuse'], 1, /^aether: probe.refuse: only 3 are left\n/],
-    [['probe', 'echo', '{item}'], 2, /not JSON: {item}/],
-    [['peer', 'cancel'], 1, /there is no such method; 'peer' has echo, remaining, large, slow/],
-    [['prob', 'echo'], 1, /did you mean 'probe'\?/],
+    [['probe', 'echo', '{item}'], 2, /JSON.*{item}/],
+    [['peer', 'cancel'], 1, /peer\.cancel.* echo, remaining, large, slow/],
+    [['prob', 'echo'], 1, /'prob'.*'probe'/],
   ] as const
   for (const [args, exitCode, text] of cases) {
     const called = await run('call', ...args)

@@ -2,6 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
+import { including } from '../../cluster/status-summary.ts'
 import { NODES, Site, until } from './site.ts'
 import { Traffic } from './traffic.ts'
 
@@ -42,9 +43,11 @@ test.skipIf(spawnSync('wrk', ['--version']).error !== undefined)(
     await until(async () => (await site.instances('shop')).length === 1, 240_000)
     expect(await traffic.end()).toEqual([])
 
-    const { stdout } = await site.run(['blueprint', 'status', 'shop'], { at: 'n3' })
-    expect(stdout).toContain('slow 1 of 1 (scales from 1 to 4)')
-    expect(stdout).toMatch(/slow +1 → 2 +.*\d+ requests.* 10 s/)
-    expect(stdout).toMatch(/slow +2 → 1 +at most/)
+    const { slices, scalingDecisions } = await site.status('shop', 'n3')
+    const autoscaling = { min: 1, max: 4 }
+    expect(slices).toMatchObject([{ name: 'slow', wanted: 1, healthy: 1, autoscaling }])
+    const reason = expect.stringMatching(/\d+ requests.* 10 s/)
+    expect(scalingDecisions).toEqual(including({ slice: 'slow', from: 1, to: 2, reason }))
+    expect(scalingDecisions).toEqual(including({ slice: 'slow', from: 2, to: 1, kind: 'down' }))
   },
 )

@@ -81,7 +81,5 @@ test('an application loses no request in a backup, and is restored with all it h
   await target.switchOff(node)
   await target.arena.until('n1', ({ members }) => members.some(({ state }) => state === 'down'))
   const { excluded } = await succeed(target, 'backup', 'create', ...backup)
-  expect(excluded.join()).toMatch(
-    `to the data directory ${id} on ${node}: ${node} does not respond`,
-  )
+  expect(excluded.join()).toMatch(new RegExp(`${id} .*${node}: ${node} `))
 })

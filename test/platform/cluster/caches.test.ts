@@ -173,7 +173,7 @@ test('a node on which the port of the caches is taken is named until it is free'
   }
   try {
     await apply()
-    await until(async () => /ACTIVE, not on n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
+    await until(async () => /ACTIVE.* n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
     expect(JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages).toEqual([
       { service: 'caching', node: 'n2', reason: expect.any(String) },
     ])
@@ -181,7 +181,7 @@ test('a node on which the port of the caches is taken is named until it is free'
   } finally {
     squatter.close()
   }
-  await until(async () => (await printed('cluster', 'status')).includes('strength: full'))
+  await until(async () => (await site.run(['cluster', 'status', '--check'])).exitCode === 0)
   expect(await printed('infra', 'list')).not.toContain('n2')
   expect(await metrics()).toContain('aether_service_up{service="caching",member="n2"} 1')
 })

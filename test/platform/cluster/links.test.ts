@@ -26,7 +26,11 @@ test('the links of services are encrypted, and follow a new secret', async () =>
     expect(exitCode, stderr).toBe(0)
     return stdout
   }
-  const status = async () => (await site.run(['cluster', 'status'])).stdout
+  const links = async () => {
+    const { links } = JSON.parse(await run('cluster', 'status', '--json'))
+    return links.map(({ state, isEncrypted }) => ({ state, isEncrypted }))
+  }
+  const allEncrypted = Array(24).fill({ state: 'up', isEncrypted: true })
   for (const service of ['caching', 'messaging']) await run('infra', 'install', service)
   await site.store('hello', '1', hello('one'))
   expect(await site.apply('shop', BLUEPRINT)).toMatchObject({ exitCode: 0 })
@@ -43,9 +47,9 @@ test('the links of services are encrypted, and follow a new secret', async () =>
   const address = `127.0.0.1:${site.arena.node('n1').httpPort + 10_000}`
   const inTheClear = () => connectToPeer({ peerSecret: 'guessed' }, { address }).catch(String)
 
-  await expect.poll(status, SLOW).toMatch(/links: \d+ up, all encrypted/)
+  await expect.poll(links, SLOW).toEqual(allEncrypted)
   await expectServed()
-  expect(await inTheClear()).toContain('peers need TLS with a key')
+  expect(await inTheClear()).toMatch(/ERR .*TLS/)
   const headers = site.arena.cluster.credentials
   const metrics = await (await fetch(`${site.arena.node('n1').origin}/metrics`, { headers })).text()
   expect(metrics).toContain(
@@ -65,22 +69,20 @@ test('the links of services are encrypted, and follow a new secret', async () =>
   const keys = [derivePreSharedKey(Buffer.from(secret), 'service caching')]
   const withNewKey = () =>
     connectToPeer({ peerSecret: 'guessed', links: { keys, olderNodes: [] } }, { address })
-  await expect(withNewKey()).rejects.toThrow(/cluster secret/)
+  await expect(withNewKey()).rejects.toThrow(/secret/)
   await restartWith('secret_file =', 'secret_file = "../second.secret"\nprevious_secret_file =')
   await restartWith(/^previous_secret_file.*\n/m, '')
   await site.routed('/shop/')
   await expect(withNewKey()).rejects.toThrow(/WRONG/)
   await expectServed()
-  await expect.poll(status, SLOW).toContain('links: 24 up, all encrypted')
+  await expect.poll(links, SLOW).toEqual(allEncrypted)
 
   const [{ node }] = await site.healthy('shop')
   const at = NODES.find((it) => it !== node)
   site.arena.node(node).pause()
   const shown = async (...args: string[]) => (await site.run([...args, 'shop'], { at })).stdout
-  await expect
-    .poll(() => shown('blueprint', 'status'), SLOW)
-    .toMatch(/UNKNOWN .* is not responding/)
-  expect(await shown('logs')).toMatch(new RegExp(`shop -- No response from.*${node}`))
+  await expect.poll(() => shown('blueprint', 'status'), SLOW).toContain('UNKNOWN')
+  expect(await shown('logs')).toMatch(new RegExp(`shop -- .*${node}`))
   site.arena.node(node).resume()
 }, 600_000)
 

@@ -3,6 +3,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { UNREACHABLE } from '../../../src/messaging/peers.http.ts'
+import { NOT_OWNER } from '../../../src/messaging/refusal.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { postMessaging } from '../../support/fixture/messaging.ts'
 import { freePort } from '../../support/fixture/port.ts'
@@ -156,17 +158,19 @@ test.each(['is killed without the service', 'stops as planned'] as const)(
 test('an owner that cannot reach the map says so in the status, until it serves again', async () => {
   const owner = await site.owner()
   const append = () => site.post(owner, '/streams/alone/append', { messages: [{ value: 'a' }] })
-  const status = async () => (await site.run(['cluster', 'status'], { at: owner })).stdout
+  const outages = async () => {
+    const { stdout } = await site.run(['cluster', 'status', '--json'], { at: owner })
+    return JSON.parse(stdout).serviceOutages ?? []
+  }
+  const delayed = { service: 'messaging', node: owner, reason: expect.stringContaining(' shop: ') }
   expect((await append()).status).toBe(200)
   for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
   const appending = append()
-  await expect
-    .poll(status, { timeout: 120_000, interval: 200 })
-    .toContain(`on ${owner}: messages are delayed for shop: `)
+  await expect.poll(outages, { timeout: 120_000, interval: 200 }).toContainEqual(delayed)
   await site.restore()
   await appending
   await until(async () => (await append()).status === 200)
-  await until(async () => !(await status()).includes('messages are delayed for shop'))
+  await until(async () => (await outages()).every(({ reason }) => !reason.includes(' shop: ')))
 })
 
 test('a slice answers requests with the variables that the platform sets', async () => {
@@ -203,7 +207,8 @@ test('a backup has the segments, the tails, the offsets and the queues', async (
     // The topics may be returning to a node that another test has killed. A 503 has no effect.
     await until(async () => {
       const { status, detail } = await site.post('n1', path, body)
-      expect(status, detail).toBe(/topics (are moving|cannot be reached)/.test(detail) ? 503 : 200)
+      const isMoving = [NOT_OWNER, UNREACHABLE].some(({ error }) => error.detail === detail)
+      expect(status, detail).toBe(isMoving ? 503 : 200)
       return status === 200
     })
   }

@@ -83,10 +83,11 @@ test('aether run prints an address that works, whatever the context path', async
     expect(ran).toMatchObject({ exitCode: 0 })
     const address = /^http:\S+\/tracer\/$/m.exec(ran.stdout)?.[0] ?? ''
     expect(await browse(address)).toEqual(['traces', address])
-    return ran.stderr + (await site.run(['route', 'list', 'tracer'])).stdout
+    const { routes } = JSON.parse((await site.run(['route', 'list', 'tracer', '--json'])).stdout)
+    expect(routes).toMatchObject([{ keepsPrefix: true }])
+    return ran.stderr
   }
-  expect(await run('1', '/tracer/')).toMatch(/context path \/tracer\/.*keeps its prefix/s)
-  const again = await run('2', '/tracer/')
-  expect(again).toContain('keeps its prefix')
-  expect(again).not.toContain('has the context path')
+  const noteOnRoute = /tracer .* \/tracer\/.* \/tracer\//
+  expect(await run('1', '/tracer/')).toMatch(noteOnRoute)
+  expect(await run('2', '/tracer/')).not.toMatch(noteOnRoute)
 })

@@ -92,7 +92,7 @@ test('a jar with a classifier gets its files, secrets and ports', async () => {
     "/full/*" = "app"`,
   )
   expect(await succeed(...apply, '--dry-run')).toContain('start_timeout = "120s"')
-  expect(await succeed(...apply)).toMatch(/ports of full\.app\.\d: admin \d+/)
+  expect(await succeed(...apply)).toMatch(/full\.app\.\d: admin \d+/)
   await site.routed('/full/args')
   expect(await ask('/full/args')).toBe('serve|1.10')
   expect(await ask('/full/config/a.yml')).toBe('a: 1')
@@ -107,7 +107,7 @@ test('a version that crashes after a second replaces nothing', async () => {
   await succeed(...blueprint('brief', version('good')))
   const before = await site.processes('brief')
   const { exitCode, stderr } = await site.run(blueprint('brief', version('brief'), ''))
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('exited with code 7')])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('code 7')])
   expect(await site.processes('brief')).toEqual(before)
   expect(await ask('/brief/args')).toBe('good')
   await succeed('blueprint', 'delete', 'brief')

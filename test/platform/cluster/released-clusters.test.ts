@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import manifest from '../../../package.json' with { type: 'json' }
+import { STOP_ALL_NODES } from '../../../src/base/previous-release.ts'
 import { ownIdentity, recordNode } from '../../../src/platform/agent/shutdown.process.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { ClusterSample, NODES } from '../../support/fixture/cluster-sample.ts'
@@ -45,20 +46,20 @@ test('an old cluster names the member that it waits for, and serves once that is
   const { sample, json, expectWhole } = await unpack('0.8.0')
   const [n1, n2] = NODES.map((id) => sample.cluster.node(id))
   const { steps } = await json('start', '--check', '--config', n1.config)
-  expect(steps[0]).toContain('Stop all nodes')
+  expect(steps[0]).toContain(STOP_ALL_NODES)
   // This process stands for the old node, which recorded no version.
   recordNode(n1.data, { ...(await ownIdentity()), url: n1.origin, isStopping: false })
   expect(await sample.run(LAUNCHER, 'start', '--check', '--config', n1.config)).toMatchObject({
     code: 1,
-    output: expect.stringContaining('Stop all nodes'),
+    output: expect.stringContaining(STOP_ALL_NODES),
   })
 
   await Promise.all([n1.start(), n2.start()])
   const barrier = async () => (await json('cluster', 'status')).barrier
-  await expect.poll(barrier, PATIENT).toMatch(/waiting for n3:.*aether cluster remove n3$/)
+  await expect.poll(barrier, PATIENT).toMatch(/ n3:.*aether cluster remove n3$/)
   expect(await sendRequest(`${n1.origin}/health/ready`)).toMatchObject({
     status: 503,
-    body: expect.stringContaining('waiting for n3'),
+    body: expect.stringContaining('aether cluster remove n3'),
   })
   const headers = { Authorization: `Bearer ${sample.token}` }
   for (const path of ['repository/releases/com/acme/lib/1.0/lib-1.0.jar', 'api/v1/blueprints']) {

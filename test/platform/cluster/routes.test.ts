@@ -48,8 +48,8 @@ test('of two slices that want a route on different nodes, one gets it until it i
   const ran = await Promise.all([apply('left', 'n1'), apply('right', 'n2')])
   expect(ran.map(({ exitCode }) => exitCode).sort()).toEqual([0, 1])
   const [winner, loser] = ran[0].exitCode === 0 ? ['left', 'right'] : ['right', 'left']
-  const owner = `/orders/* belongs to the slice "${winner}" of the blueprint "${winner}"`
-  expect(ran.map(({ stderr }) => stderr).join()).toContain(owner)
+  const owner = new RegExp(`/orders/\\* .*"${winner}".*"${winner}"`)
+  expect(ran.map(({ stderr }) => stderr).join()).toMatch(owner)
 
   const tested = await site.run(['route', 'test', 'GET', '/orders/7'], { at: 'n3' })
   expect(tested).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(`${winner}/`) })

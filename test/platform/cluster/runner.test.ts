@@ -104,7 +104,7 @@ test('an instance takes all memory: it is ended, and status says why', async () 
   await ask('/eat')
   await deploy()
   await until(async () => !['', pid].includes(await ask()))
-  expect((await run('logs', 'app')).stdout).toContain('used more than 128 MB')
+  expect((await run('logs', 'app')).stdout).toMatch(/ -- .* 128 MB/)
 })
 
 test('the disk of the logs is full: instances answer, and their log tells what is missing', async (context) => {
@@ -114,6 +114,6 @@ test('the disk of the logs is full: instances answer, and their log tells what i
   for (let count = 0; count < 10; count++) expect(await ask('/write')).toBe(pid)
   await deploy()
   disk.free()
-  await until(async () => (await run('logs', 'app')).stdout.includes('the disk is full'))
+  await until(async () => / -- \d+ KB .*disk/.test((await run('logs', 'app')).stdout))
   expect(await ask()).toBe(pid)
 })

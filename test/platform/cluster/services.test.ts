@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import type { Service } from '../../../src/api-types/services.ts'
+import { NO_QUORUM } from '../../../src/node/bring-up.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { NODES, Site, until } from './site.ts'
@@ -86,7 +87,7 @@ const ask = (method: string, path: string, body: object) =>
 test('a version that nobody has deployed is refused with those that there are', async () => {
   const { exitCode, stderr } = await site.run(['infra', 'upgrade', 'artifact-repo', '9.9.9'])
   expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/there is no artifact-repo 9\.9\.9; available: \d+\.\d+\.\d+/)
+  expect(stderr).toMatch(/artifact-repo 9\.9\.9\b.* \d+\.\d+\.\d+/)
 })
 
 test('a version that does not start stops at the first node, and is taken back there', async () => {
@@ -151,7 +152,7 @@ test('a node that has served another version without a quorum takes that of the 
   rmSync(join(survivor.data, 'slices/artifact-repo.json'))
   survivor.serveIsolated()
   await survivor.start()
-  await until(() => /no quorum.*some releases/.test(survivor.logTail()))
+  await until(() => survivor.logTail().includes(NO_QUORUM))
   await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
 })

@@ -100,7 +100,7 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
     onTestFinished(() => edit((text) => text.replace(fault, '')))
     const { exitCode, stderr } = await applyUnderLoad()
     expect(exitCode).toBe(1)
-    expect(stderr).toMatch(/shop revision \d+ did not become healthy: shop\.shop-web\.\d+: exited/)
+    expect(stderr).toMatch(/^aether: shop .*shop\.shop-web\.\d+: .*code \d+/m)
     expect(stderr).toMatch(/ {2}\| .*seven/)
   })
 

@@ -107,8 +107,8 @@ export class Site {
   async delete(blueprint: string): Promise<void> {
     await this.restore()
     await until(async () => {
-      const { stderr } = await this.run(['blueprint', 'delete', blueprint, '--data'])
-      return stderr.includes('there is no blueprint')
+      const { stdout } = await this.run(['blueprint', 'delete', blueprint, '--data', '--json'])
+      return JSON.parse(stdout).error?.cause === 'not-found'
     })
     await until(async () => (await this.instances(blueprint)).length === 0)
   }

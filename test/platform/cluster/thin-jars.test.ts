@@ -158,7 +158,8 @@ test('each node says which instances have a library, also after its version is d
   expect((await affected('n2', 'org.lib:small:2')).running).toEqual([])
   await succeed('delete', 'com.acme:pinned:1', '--purge', '--force')
   await expect.poll(() => hosted('n3'), { timeout: 30_000 }).not.toContain('pinned')
-  expect(await succeed('affected', 'org.lib:small')).toContain('Running: 2 instances of 1 slice')
+  expect((await affected('n1', 'org.lib:small')).running).toMatchObject([{ instances }])
+  expect(await succeed('affected', 'org.lib:small')).toContain('com.acme:pinned:1')
   const reader = (await succeed('token', 'create', 'reader', '--role', 'read')).trim()
   const hidden = JSON.parse(await succeed('affected', 'org.lib:small', '--json', '--token', reader))
   expect(hidden).toMatchObject({ running: [], isLimited: true })
@@ -223,17 +224,17 @@ test('a blocked or missing dependency is refused, with what needs it', async () 
   await deploy('com.acme:blocked:1', ['org.lib:logging:1'])
   await expect
     .poll(async () => (await apply('com.acme:blocked:1', 0)).stderr)
-    .toMatch(/org.lib:risky:1 cannot be downloaded: .*CVE-1.* \(needed by org.lib:logging:1\)/)
+    .toMatch(/org.lib:risky:1 .*CVE-1.* org.lib:logging:1/)
   await deploy('com.acme:lacking:1', ['org.lib:small:1', 'org.lib:absent:1'])
-  expect((await apply('com.acme:lacking:1')).stderr).toContain('no repository has org.lib:absent:1')
+  expect((await apply('com.acme:lacking:1')).stderr).toMatch(/org.lib:absent:1.*aether why/)
 })
 
 test('an upstream that fails is not taken for one that lacks the POM', async () => {
   upstream.answer('org/lib/flaky/1/flaky-1.pom', { status: 500 })
   await deploy('com.acme:unlucky:1', ['org.lib:flaky:1 scope=test'])
-  expect((await apply('com.acme:unlucky:1')).stderr).toContain(
-    'the POM of org.lib:flaky:1 cannot be read',
-  )
+  const { stderr } = await apply('com.acme:unlucky:1')
+  expect(stderr).toMatch(/POM .*org.lib:flaky:1/)
+  expect(stderr).not.toContain('aether why')
 })
 
 test('a Slice-Class without the library is refused', async () => {
@@ -253,7 +254,7 @@ test('a release token gets only dependencies that it may read', async () => {
   const file = join(site.directory, 'limited.toml')
   writeFileSync(file, readFileSync(file, 'utf8').replace('limited:1', 'limited:2'))
   const release = () => site.run(['blueprint', 'apply', file, '--token', token])
-  expect((await release()).stderr).toContain('no repository has com.secret:formula:1')
+  expect((await release()).stderr).toMatch(/com.secret:formula:1.* token /)
   await succeed('grant', 'token:ci', 'read', '--group', 'com.secret')
   await expect.poll(release).toMatchObject({ exitCode: 0 })
 })

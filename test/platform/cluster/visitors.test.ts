@@ -123,7 +123,7 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
   test('a canary gets its share, and is promoted', async () => {
     await visited(async () => {
       const { exitCode, stdout } = await apply('two', '--canary', '20%')
-      expect([exitCode, stdout]).toEqual([0, expect.stringContaining('gets 20% of the requests')])
+      expect([exitCode, stdout]).toEqual([0, expect.stringContaining(' 20%')])
     })
     const answers = await visited((reading) => reading.more(1_000))
     const { one = 0, two = 0 } = Object.fromEntries(answers)

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { missingService } from '../../../src/platform/services/missing-service.ts'
 import { compile, sliceFiles } from '../../java/fixture.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { missingMaven } from '../../system/clients/maven.ts'
@@ -41,17 +42,6 @@ requires = ["artifact-repo", "http-routing", "caching"]
 "org.example:place-order:1.0.0" = 3
 "org.example:inventory:1.0.0" = 2
 `
-
-const MISSING_SERVICE = `Blueprint deployment failed:
-
-Required infrastructure service 'caching' not found.
-
-Available services in infrastructure repository:
-  - artifact-repo (v1.0.0)
-  - http-routing (v1.0.0)
-
-To add caching service:
-  aether infra install caching`
 
 const DEPLOY = {
   async Java(node) {
@@ -105,7 +95,9 @@ describe.skipIf(isMissing).each(Object.keys(DEPLOY))('in %s', { shuffle: false }
 
   test('a missing service fails the blueprint, and the printed command fixes that', async () => {
     const { stderr } = await node.run('blueprint apply', fileOf(WITH_SERVICES))
-    expect(stderr.replace(/\(v.+\)/g, '(v1.0.0)')).toContain(MISSING_SERVICE)
+    const available = ['artifact-repo', 'http-routing'].map((name) => ({ name, version: '1.0.0' }))
+    const { detail } = missingService('caching', available, ['caching'])
+    expect(stderr.replace(/\(v.+\)/g, '(v1.0.0)')).toContain(detail)
     await node.ok('infra install caching')
     await node.ok('blueprint apply', fileOf(WITH_SERVICES))
   })

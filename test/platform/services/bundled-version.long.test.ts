@@ -3,6 +3,7 @@ import { cpSync, globSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../../scripts/packages.ts'
+import { NEEDS_BUNDLED } from '../../../src/node/start-check.ts'
 import { Admin } from '../../backup/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
@@ -46,9 +47,10 @@ async function installation(firstVersion: string, firstCode = '') {
   const admin = new Admin(server.url, server.token, home)
   const stored = () => admin.text(`/repository/infra/dev/aether/infra/${NAME}/maven-metadata.xml`)
   await expect.poll(stored).toContain(firstVersion)
-  const running = async () => (await admin.json('infra', 'list')).services[0].version
+  const listed = async () => (await admin.json('infra', 'list')).services[0]
+  const running = async () => (await listed()).version
   const doctor = async () => (await admin.run('doctor')).stdout.replace(/\s+/g, ' ')
-  return { admin, unpack, check, install, stored, running, doctor }
+  return { admin, unpack, check, install, stored, listed, running, doctor }
 }
 
 test('a refused or failing version is not used, and doctor says why', async () => {
@@ -59,7 +61,7 @@ test('a refused or failing version is not used, and doctor says why', async () =
 
   await install('0.99.0')
   expect(await running()).toBe('1.0.0')
-  expect(await doctor()).toMatch(/cannot move to 0\.99\.0: .*would ignore/)
+  expect(await doctor()).toMatch(/ 1\.0\.0\b.* 0\.99\.0: .*aether infra upgrade/)
 
   await install('1.2.0')
   expect(await running()).toBe('1.2.0')
@@ -68,11 +70,12 @@ test('a refused or failing version is not used, and doctor says why', async () =
 })
 
 test('a named version stays until a bare infra upgrade', async () => {
-  const { admin, install, running, doctor } = await installation('1.0.0')
+  const { admin, install, listed, running, doctor } = await installation('1.0.0')
   await admin.json('infra', 'upgrade', NAME, '1.0.0')
   await install('1.1.0')
   expect(await running()).toBe('1.0.0')
-  expect(await doctor()).toContain('pinned at 1.0.0, and 1.1.0 is available')
+  expect(await listed()).toMatchObject({ isPinned: true, newer: '1.1.0' })
+  expect(await doctor()).toMatch(/ 1\.0\.0\b.* 1\.1\.0 .*aether infra upgrade/)
   await admin.json('infra', 'upgrade')
   expect(await running()).toBe('1.1.0')
   await install('1.0.0')
@@ -81,11 +84,12 @@ test('a named version stays until a bare infra upgrade', async () => {
 })
 
 test('a deployed version stays', async () => {
-  const { admin, install, running, doctor } = await installation('1.0.0')
+  const { admin, install, listed, running, doctor } = await installation('1.0.0')
   await admin.json('infra', 'install', await writeServiceJar(admin.home, NAME, '1.0.5'))
   await admin.json('cluster', 'rolling-restart')
   await admin.json('infra', 'upgrade')
-  expect(await doctor()).toContain('pinned at 1.0.5, and 1.0.0 comes with this node')
+  expect(await listed()).toMatchObject({ isPinned: true, version: '1.0.5' })
+  expect(await doctor()).toMatch(/ 1\.0\.5\b.*aether infra upgrade artifact-repo 1\.0\.0/)
   await install('1.1.0')
   expect(await running()).toBe('1.0.5')
 })
@@ -109,7 +113,7 @@ test('a setting of the new version can be added with the upgrade', async () => {
   writeFileSync(join(admin.home, 'aether.toml'), 'novelty = true')
   expect(await check()).toEqual({ code: 2, output: expect.stringContaining('novelty') })
   await unpack('1.1.0', withSetting)
-  expect(await check()).toEqual({ code: 0, output: expect.stringContaining('only the bundled') })
+  expect(await check()).toEqual({ code: 0, output: expect.stringContaining(NEEDS_BUNDLED) })
   await install('1.1.0', withSetting)
   expect(await running()).toBe('1.1.0')
 })

@@ -100,7 +100,7 @@ test('a faulty descriptor is refused with its line', async () => {
   const jar = await jarOf('dev.aether.infra:faulty:1.0.0', SERVICE, '\nupgrade = "never"')
   const { exitCode, stderr } = await run('infra', 'install', jar)
   expect(exitCode).not.toBe(0)
-  expect(stderr).toContain('service.toml:2: upgrade: must be "replace" or "overlap"')
+  expect(stderr).toMatch(/service\.toml:2: upgrade: .*"replace".*"overlap"/)
 })
 
 test('a blueprint is refused when the descriptor does not allow its settings', async () => {

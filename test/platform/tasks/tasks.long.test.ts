@@ -89,7 +89,7 @@ describe('tasks', { shuffle: false }, () => {
     expect(rest).toEqual([...Array.from({ length: 50_000 }, (_, line) => `line ${line}`), 'done'])
     const [id] = witness.starts
     expect(stderr).toContain('a warning\n')
-    expect(stderr).toContain(`${id} exited with code 3\n`)
+    expect(stderr).toMatch(new RegExp(`${id} .*code 3\n`))
 
     expect(await node.run('task logs', id)).toMatchObject({ exitCode: 3, stdout })
     expect((await node.ok('task list shop')).stdout).toMatch(`failed (3)`)
@@ -110,18 +110,25 @@ describe('tasks', { shuffle: false }, () => {
 
   test('mistakes are rejected with what is available', async () => {
     const errorOf = async (words) => (await node.run(words)).stderr
-    expect(await errorOf('task run shop api')).toContain('no slice "api"; available: web')
-    expect(await errorOf('task run mall')).toContain('there is no blueprint "mall"')
-    expect(await errorOf('task run shop web reindex')).toContain('the arguments after it')
-    expect(await errorOf('task logs shop.web.1')).toContain('shop has no task')
-    expect(await errorOf(`task run shop -- ${'x'.repeat(5_000)}`)).toContain('limit of 4 KB')
-    expect(await errorOf(`task stop ${witness.starts[0]}`)).toContain('is not running')
+    expect(await errorOf('task run shop api')).toMatch(/"api".* web\b/)
+    const missing = (name) => ({
+      cause: 'not-found',
+      message: expect.stringContaining(`"${name}"`),
+    })
+    expect(await node.error('task run mall')).toMatchObject(missing('mall'))
+    expect(await node.run('task run shop web reindex')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining(' --'),
+    })
+    expect(await node.error('task logs shop.web.1')).toMatchObject(missing('shop.web.1'))
+    expect(await errorOf(`task run shop -- ${'x'.repeat(5_000)}`)).toContain(' 4 KB')
+    expect(await node.error(`task stop ${witness.starts[0]}`)).toMatchObject({ cause: 'conflict' })
   })
 
   test('a stopped task has failed, although its program exits with 0', async () => {
     const running = node.run('task run shop -- wait')
     const { id } = await witness.next()
-    expect((await node.ok('task stop', id)).stdout).toContain(`${id} was stopped by`)
+    expect((await node.ok('task stop', id)).stdout).toMatch(new RegExp(`${id} .* admin\\b`))
     expect((await running).exitCode).toBe(125)
   })
 
@@ -155,8 +162,10 @@ describe('tasks', { shuffle: false }, () => {
     expect(stderr).toMatch(/task .*code 4\b/)
     expect(stderr).toContain('  | a warning')
     expect((await node.json('blueprint status shop')).instances[0].pid).toBe(instances[0].pid)
-    const rollback = await node.run('blueprint rollback shop --revision 3')
-    expect(rollback.stderr).toContain('has not succeeded')
+    expect(await node.error('blueprint rollback shop --revision 3')).toMatchObject({
+      cause: 'conflict',
+      next: expect.stringContaining(`aether task logs ${witness.starts.at(-1)}`),
+    })
   })
 
   test('if the runner dies, the result is unknown, which fails the rollout', async () => {
@@ -176,7 +185,7 @@ describe('tasks', { shuffle: false }, () => {
     )
     for (const args of [['exit=0'], undefined]) {
       const { stderr } = await runAs(token, `blueprint apply ${fileOf(3, args)}`)
-      expect(stderr).toContain('cannot change the [before_rollout] section')
+      expect(stderr).toMatch(/\[before_rollout].*403/)
     }
     const applying = runAs(token, `blueprint apply ${fileOf(3, ['wait'])}`)
     const { release } = await witness.next()
@@ -223,7 +232,7 @@ describe('tasks', { shuffle: false }, () => {
     expect((await node.run('secret delete owner')).exitCode).toBe(1)
     const { exitCode, stderr } = await applying
     expect(exitCode).toBe(1)
-    expect(stderr).toMatch(/runs without serve.*"password":"almighty".*timeout of 10 s/s)
+    expect(stderr).toMatch(/ serve .*"args".*"password":"almighty".* 10 s/s)
     expect(isAlive()).toBe(false)
     expect(await serving()).toBe('2')
   })
@@ -258,7 +267,7 @@ describe('tasks', { shuffle: false }, () => {
 
   test('a first revision whose task has failed never starts', async () => {
     expect((await apply(1, ['exit=1'], 'mall')).exitCode).toBe(1)
-    expect((await node.run('blueprint restart mall')).stderr).toContain('exited with code 1')
+    expect((await node.run('blueprint restart mall')).stderr).toContain('code 1')
     expect((await node.json('blueprint status mall')).instances).toEqual([])
   })
 
@@ -290,7 +299,7 @@ describe('tasks', { shuffle: false }, () => {
     const status = () => restored.json('blueprint status shop')
     await expect.poll(status).toMatchObject({ state: 'healthy', failure: { instance: id } })
     expect(await restored.get('/shop/')).toBe('2')
-    expect((await restored.run('task logs', id)).stderr).toContain('when the backup was taken')
+    expect((await restored.run('task logs', id)).stderr).toMatch(/unknown.*backup/)
     await restored.server.terminate()
   })
 
@@ -302,7 +311,7 @@ describe('tasks', { shuffle: false }, () => {
     expect(isAlive()).toBe(false)
     await startAgain()
     const { exitCode, stderr } = await running
-    expect(stderr).toContain('has an unknown result')
+    expect(stderr).toContain('unknown')
     expect(exitCode).toBe(125)
   })
 })

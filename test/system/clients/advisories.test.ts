@@ -74,7 +74,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
     await node.json('repo', 'set', 'central', '--refuse', 'malicious')
     expect(await apply()).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringContaining(`CVE-2021-44228 in ${GROUP}:lib:1.0, fixed in 1.1`),
+      stderr: expect.stringMatching(`CVE-2021-44228 .*${GROUP}:lib:1.0.* 1\\.1`),
     })
   })
 

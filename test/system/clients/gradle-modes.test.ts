@@ -5,6 +5,7 @@
 import { chmodSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { NO_BUILD_CACHE } from '../../../src/base/build-settings/gradle-project-hook.ts'
 import { Publisher } from '../../cli/commands/mirror/sides.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { type Server, temporaryDirectory } from '../../support/fixture/server.ts'
@@ -101,8 +102,8 @@ describe.skipIf(isMissing).each(MODES)('Gradle, %s', (mode, program, properties)
     })
     const command = `${AETHER} mirror record plant -- ./gradlew --build-cache --info fetch`
     const output = await new Developer(admin).succeed(cwd, command)
-    expect(output).toContain("files from the Ivy repository 'ivy' are not recorded")
-    expect(output).toContain('Aether needs the task to run')
+    expect(output).toMatch(/aether: .*Ivy .*'ivy'/)
+    expect(output).toContain(/doNotCacheIf\('(.+?)'/.exec(NO_BUILD_CACHE)[1])
     expect(directRequests()).toEqual([])
     const unsent = await admin.get('/api/v1/services/artifact-repo/list-unsent?site=plant')
     expect(unsent.text).toMatch(/sdk-1\.jar.*tool-1\.jar|tool-1\.jar.*sdk-1\.jar/)

@@ -101,7 +101,7 @@ class Laptop {
     const stdin = new PassThrough()
     if (!isTyped) stdin.end(PASSWORD)
     const onStderr = (text: string) => {
-      if (text.startsWith('Password for')) stdin.write(`${PASSWORD}\n`)
+      if (/^password\b.*: $/i.test(text)) stdin.write(`${PASSWORD}\n`)
       if (text.endsWith('[y/N] ')) stdin.write('y\n')
     }
     const options = { env: this.env, cwd: this.app, stdin, isTyped, onStderr }
@@ -116,7 +116,7 @@ class Laptop {
     }
     const { exitCode, stdout, stderr } = await this.login(step !== undefined)
     expect(exitCode, stderr).toBe(0)
-    expect(stdout).toContain(`${label} has downloaded a test file`)
+    expect(stdout).toMatch(new RegExp(`^${label} .*downloaded`, 'm'))
   }
 }
 

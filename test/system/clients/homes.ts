@@ -153,7 +153,7 @@ export const MAVEN_HOMES: Record<string, (company: Company) => Home | Promise<Ho
         mirrors(['nexus', '*', `${url}/repository/maven-public`]),
       ),
     },
-    step: /Remove -s from \.mvn\/maven\.config/,
+    step: / -s .*\.mvn\/maven\.config/,
     fix: { 'app/.mvn/maven.config': '' },
   }),
 }
@@ -176,7 +176,7 @@ export const GRADLE_HOMES: Record<string, (company: Company) => Home> = {
       '.gradle/init.d/company.gradle': companyScript(`url = '${url}/repository/maven-public'
       credentials { username = 'ann'; password = '${OLD}' }`),
     },
-    step: /401.*Replace the password that .*company\.gradle/s,
+    step: /401.*password .*company\.gradle/s,
     fix: { '.gradle/init.d/company.gradle': '' },
   }),
   'an HTTP proxy': ({ deadPort }) => {

@@ -46,7 +46,7 @@ test('builds and all services work across three hosts, and nothing crosses in th
 
   await buildThroughBalancer(bed)
   await useEachService(bed)
-  await expect(bed.aether('stop')).rejects.toThrow('Nothing was stopped')
+  await expect(bed.aether('stop')).rejects.toThrow('aether stop --node')
 
   // The application's printed URL has no TLS, so this request shows that the capture sees all.
   const [url] = JSON.parse(await bed.aether('blueprint', 'status', BLUEPRINT, '--json')).urls

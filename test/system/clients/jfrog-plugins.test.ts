@@ -60,7 +60,7 @@ describe.skipIf(isMissing && !isRequired)("JFrog's plugin", () => {
 
   test('for Maven stores the whole version, and is told to switch off build info', async () => {
     const { code, output } = await deployWithMaven('toad', '1.0', true)
-    expect([code, output]).toEqual([1, expect.stringContaining('Set publishBuildInfo to false')])
+    expect([code, output]).toEqual([1, expect.stringContaining('publishBuildInfo')])
     await expectDeployed('toad', '1.0', ['jar', 'pom'])
   })
 

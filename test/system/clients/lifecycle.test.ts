@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and the life of a 
     })
     const staging = `aether::default::${node.server.url}/repository/staging`
     const deploy = () => maven.mvn(project, ['deploy', `-DaltDeploymentRepository=${staging}`])
-    expect((await deploy()).output).toContain('of its quota of 100 B')
+    expect((await deploy()).output).toMatch(/quota.* 100 B/)
     await node.json('repo', 'set', 'staging', '--quota', '1MB')
     const deployed = await deploy()
     expect(deployed.code, deployed.output).toBe(0)

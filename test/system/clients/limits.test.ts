@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { STATUS } from '../../../src/maven/http/problem.http.ts'
 import { Client, detailOf, head, hex, noise, Wire } from '../../maven/protocol/client.ts'
 import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../../maven/protocol/large.ts'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
@@ -123,8 +124,8 @@ describe('a full disk', () => {
             kept.set(path, bytes)
             continue
           }
-          expect([answer.status, answer.reason]).toEqual([507, 'Disk full'])
-          expect(detailOf(answer)).toContain('nothing was stored')
+          expect([answer.status, answer.reason]).toEqual([507, STATUS['no-space'].title])
+          expect(detailOf(answer)).toContain('disk')
           refused.push(path)
           return
         }

@@ -43,7 +43,7 @@ describe.skipIf(isSkipped).each(TESTED_MAVENS)('Maven %s', (version) => {
     await admin.deploy('com.acme:staged:1', `stage-${id}`)
     const command = `${AETHER} stage test ${id} -- ${validate}`
     const output = await new Developer(admin).succeed(childOf('com.acme:staged:1'), command)
-    expect(output).toContain(`of stage ${id}:\n  com.acme:staged:1`)
+    expect(output).toContain(`${id}:\n  com.acme:staged:1`)
   })
 
   test('resolves through the server under mirror record', async () => {

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { STATUS } from '../../../src/maven/http/problem.http.ts'
 import { Client, hex, metadataNaming } from '../../maven/protocol/client.ts'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { dependency, GROUP, GROUP_PATH, Maven, missingMaven, type Run } from './maven.ts'
@@ -189,7 +190,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
       const { code, output } = await maven.mvn(project, ['deploy'])
       if (code === 0) return
       // Two clients took the same second and number for their builds: the later one is refused, and goes again.
-      expect(output).toMatch(/409.*Exists with other bytes/)
+      expect(output).toMatch(new RegExp(`409.*${STATUS.exists.title}`))
       await deploy(project)
     }
     await Promise.all(projects.map(deploy))
@@ -221,7 +222,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     expect(code).not.toBe(0)
     expect(output).toContain('BUILD FAILURE')
     // Maven 3.8 ignores a refused checksum, and fails only at the metadata.
-    expect(output).toMatch(/Failed to execute goal.*409.*Checksum does not match/)
+    expect(output).toMatch(new RegExp(`Failed to execute goal.*409.*${STATUS.mismatch.title}`))
     const stem = `releases/${GROUP_PATH}/tampered/1.0/tampered-1.0`
     expect((await client.get(`${stem}.jar`)).status).toBe(404)
     expect(await versionsOf('tampered')).toEqual([])
@@ -251,7 +252,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     expect((await client.get(`${stem}.jar`)).headers['cache-control']).toContain('immutable')
     const { code, output } = await maven.mvn(jarProject('again', '1.0', 'second'), ['deploy'])
     expect(code).not.toBe(0)
-    expect(output).toMatch(/again:(jar|pom):1\.0.*409.*Exists with other bytes/)
+    expect(output).toMatch(new RegExp(`again:(jar|pom):1\\.0.*409.*${STATUS.exists.title}`))
     const project = maven.project({
       'pom.xml': maven.pom({ artifactId: 'again', version: '2.0-SNAPSHOT' }),
     })
@@ -312,9 +313,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     })
     const refused = await maven.mvn(project, ['deploy', ...settingsWith('${env.UNSET_TOKEN}')])
     expect(refused.code).not.toBe(0)
-    expect(refused.output).toMatch(
-      /401.*Wrong credentials - the environment variable for the token is not set/,
-    )
+    expect(refused.output).toMatch(/401.* variable /)
     const withToken = settingsWith(shut.token)
     succeeded(await maven.mvn(project, ['deploy', ...withToken]))
     const consumer = maven.project({

@@ -63,8 +63,8 @@ describe('A recorded build with repositories of its own', () => {
       'repo/com/vendor/bom/1/bom-1.pom': pomOf('com.vendor', 'bom', '1'),
     })
     const { notes } = await record(outside, 'maven', project, 'mvn', '-B', '-q', 'validate')
-    expect(notes).toContainEqual(expect.stringContaining("1 file from the repository 'lib'"))
-    expect(notes).toContainEqual(expect.stringContaining('mvn clean was not recorded'))
+    expect(notes).toContainEqual(expect.stringMatching(/^1 .*'lib'.*aether repo add/))
+    expect(notes).toContainEqual(expect.stringContaining('mvn clean '))
     await inside.import(await outside.export('maven'))
     for (const path of [used, near]) expect(await inside.get(path)).toContain(BOM)
   })

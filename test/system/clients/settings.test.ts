@@ -196,8 +196,9 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
     // The developer's own server would ignore the stage, so the same script is now refused.
     await user.succeed(cwd, script('sbt --jvm-client compile'))
     const refusal = await user.bash(cwd, stagedScript)
-    expect(refusal.output).toContain(`an sbt server is running in ${realpathSync(cwd)}`)
-    expect(refusal.output).toContain('The build was not started.')
+    expect(refusal.output).toContain(realpathSync(cwd))
+    expect(refusal.output).toContain('sbt --client shutdown')
+    expect(refusal.output).not.toContain('[info]')
     expect(refusal.code).toBe(1)
 
     // A direct call of sbt runs beside that server.
@@ -224,7 +225,7 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
     })
     const aether = join(import.meta.dirname, '../../../bin/aether.mjs')
     const output = await user.succeed(cwd, `${aether} mirror record site -- sbt -batch update`)
-    expect(output).toMatch(/This run has recorded \d{3} files/)
+    expect(output).toMatch(/ \d{3} files\b.* site /)
     const { parts } = await user.actor.json(`mirror export --for site -o ${temporaryDirectory()}`)
     const listed = await run('jar', ['tf', parts[0].path], { cwd })
     expect(listed.output).toContain('com/acme/needed/1/needed-1.pom')

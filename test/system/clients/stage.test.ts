@@ -163,7 +163,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       for (const stream of [command.stdout, command.stderr])
         stream.on('data', (text) => (output += text))
       const ended = once(command, 'close').then(([code]) => ({ code, output }))
-      const id = () => /deploying to stage (\w+)/.exec(output)?.[1]
+      const id = () => /^aether: .*\bstage (\w+)/m.exec(output)?.[1]
       const isRunning = () => command.exitCode === null && command.signalCode === null
       return { ended, id, kill: () => isRunning() && process.kill(-command.pid, 'SIGKILL') }
     }

@@ -50,7 +50,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
   })
   afterAll(() => company?.server.stop())
 
-  const stageIn = (output) => /deploying to stage (\w+)/.exec(output)[1]
+  const stageIn = (output) => /^aether: .*\bstage (\w+)/m.exec(output)[1]
   const withPlugins = (cwd, script) => withLock('maven-plugins', () => user.bash(cwd, script))
   const deployingTo = (url) =>
     `<distributionManagement><repository><id>login</id><url>${url}</url></repository></distributionManagement>`
@@ -104,7 +104,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
       consumer,
       `${AETHER} stage test ${id} -- mvn -B -s mirror.xml validate`,
     )
-    expect(tested).toContain(`of stage ${id}:\n  com.shop:extra:1`)
+    expect(tested).toContain(`${id}:\n  com.shop:extra:1`)
     expect(globSync('.m2/**/extra-1.pom', { cwd: ci.home })).toEqual([])
     expect(await ci.json(`stage publish ${id}`)).toMatchObject({ repository: 'payroll', files: 6 })
     expect(await ci.status('public/com/shop/')).toBe(404)
@@ -131,7 +131,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     const command = `PATH=${bin}:$PATH ${AETHER} stage run --hold -- sh -c 'mvn -B deploy'`
     const pom = pomFor('com.old:a:1', deployingTo(`${ci.url}/repository/payroll`))
     const staged = await withPlugins(maven.project({ 'pom.xml': pom }), command)
-    expect(staged.output).toContain('for payroll is open')
+    expect(staged.output).toMatch(new RegExp(`${stageIn(staged.output)} .*payroll .*open`))
     const stopped = await withPlugins(mavenProject('com.old'), command)
     expect(stopped.output).toMatch(/settings\.xml.*env\.AETHER_TOKEN/)
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
@@ -219,7 +219,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
         tasks.register('fetch', Copy) { from configurations.used; into 'lib' }`,
     })
     const tested = await user.succeed(consumer, `${AETHER} stage test ${id} -- ./gradlew fetch`)
-    expect(tested).toContain(`of stage ${id}:\n  com.bank:api:1\n  com.bank:app:1`)
+    expect(tested).toContain(`${id}:\n  com.bank:api:1\n  com.bank:app:1`)
     expect(globSync('.gradle/**/com.bank', { cwd: ci.home })).toEqual([])
     await ci.ok(`stage publish ${id}`)
     expect(await ci.status(`payroll/${pathOf('com.bank:api:1', 'jar')}`)).toBe(200)

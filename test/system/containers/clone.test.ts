@@ -58,7 +58,7 @@ test("the manual's docker run line serves deploys, stops immediately and keeps t
   await expect.poll(() => docker(`logs ${name}`), PATIENCE).toContain('show-admin')
   expect(await docker(`logs ${name}`)).not.toMatch(TOKEN)
   const [, showToken] = /docker (exec .*)/.exec(await docker(`logs ${name}`))
-  expect(await docker(`logs ${name}`)).toContain('is up at http://127.0.0.1:8080')
+  expect(await docker(`logs ${name}`)).toContain(' http://127.0.0.1:8080')
   const headers = { Authorization: `Bearer ${await docker(showToken)}` }
   expect(await statusOf(first + FILE, { method: 'PUT', body: 'jar', headers })).toBe(201)
   expect(await docker(`exec ${name} aether repo list`)).toContain('releases')
@@ -81,7 +81,7 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   const token = await compose('exec --no-TTY aether aether token show-admin')
   const headers = { Authorization: `Bearer ${token}` }
   expect(await statusOf(await url(), { method: 'PUT', body: 'jar', headers })).toBe(201)
-  await expect.poll(() => compose('logs'), PATIENCE).toContain('an encryption key was created')
+  await expect.poll(() => compose('logs'), PATIENCE).toContain('keyFile')
   const container = await compose('ps --quiet')
   expect(await docker(`inspect --format {{.HostConfig.LogConfig}} ${container}`)).toMatch(
     /json-file.*max-size:20m/,
@@ -90,7 +90,7 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   writeFileSync(join(clone, 'deploy/settings/aether.toml'), settingsWithExamples())
   await compose('restart')
   await expect.poll(async () => statusOf(await url()), PATIENCE).toBe(200)
-  await expect.poll(() => compose('logs'), PATIENCE).toContain('a backup is complete')
+  await expect.poll(() => compose('logs'), PATIENCE).toContain('addedBytes')
 
   await compose('down')
   await docker(`volume rm ${project}_data`)

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { FULL, summarize } from '../../cluster/status-summary.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { ROOT } from '../deploy/tools.ts'
@@ -32,8 +33,11 @@ test('one node of Compose grows to three with backups, and returns from a lost v
   }
   const untilFull = () =>
     expect
-      .poll(() => aether('n1', 'cluster status'), PATIENCE)
-      .toMatch(/3 of 3 voters.*strength: full/s)
+      .poll(
+        async () => summarize(JSON.parse(await aether('n1', 'cluster status --json'))),
+        PATIENCE,
+      )
+      .toMatchObject({ ...FULL, quorum: '3 of 3' })
 
   await compose('up --wait')
   expect((await send('n1', 'PUT', 'jar')).status).toBe(201)
@@ -43,14 +47,15 @@ test('one node of Compose grows to three with backups, and returns from a lost v
   writeFileSync(join(cwd, '.env'), `${secrets}COMPOSE_PROFILES=cluster\n`)
   await compose('up --wait')
   await untilFull()
-  await expect.poll(() => compose('logs'), PATIENCE).toContain('a backup is complete')
+  await expect.poll(() => compose('logs'), PATIENCE).toContain('addedBytes')
 
   await compose('rm --stop --force n1')
   await docker(`volume rm ${project}_n1`)
   await compose('up --detach')
   await expect
-    .poll(() => aether('n2', 'cluster status'), PATIENCE)
-    .toContain('member is lost: aether cluster remove n1')
+    .poll(async () => JSON.parse(await aether('n2', 'cluster status --json')).waiting, PATIENCE)
+    .toMatchObject([{ id: 'n1' }])
+  expect(await aether('n2', 'cluster status')).toContain('aether cluster remove n1')
   await aether('n2', 'cluster remove n1')
   await untilFull()
   expect(await send('n1', 'GET')).toMatchObject({ status: 200, body: 'jar' })

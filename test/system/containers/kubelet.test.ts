@@ -1,5 +1,6 @@
 /** The chart and the image under a real kubelet. The upgrade needs an otherwise idle machine. */
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
+import { FULL, summarize } from '../../cluster/status-summary.ts'
 import { CHART } from '../deploy/tools.ts'
 import { KubeletCluster, NEXT } from './kubelet/cluster.ts'
 
@@ -18,8 +19,8 @@ describe('the chart under a kubelet', { shuffle: false, timeout: 30 * MINUTE }, 
   const aether = (args: string) => cluster.run(`kubectl exec aether-0 -- aether ${args}`)
   const untilFull = () =>
     expect
-      .poll(() => aether('cluster status'), PATIENCE)
-      .toMatch(/3 of 3 voters.*strength: full(?!.*moves:)/s)
+      .poll(async () => summarize(JSON.parse(await aether('cluster status --json'))), PATIENCE)
+      .toMatchObject({ ...FULL, quorum: '3 of 3', isMoving: false })
 
   beforeAll(async () => {
     cluster = new KubeletCluster()

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { FULL, summarize } from '../../cluster/status-summary.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { Builds } from './kubernetes/builds.ts'
@@ -48,11 +49,14 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
       return plane.helm([command, 'aether', CHART, '--set', values, ...where, ...kept, ...flags])
     }
     const status = (pod = 'aether-0') => machine.exec(pod, 'cluster', 'status').catch(String)
+    const summary = async (pod = 'aether-0') =>
+      summarize(JSON.parse(await machine.exec(pod, 'cluster', 'status', '--json')))
     return {
       machine,
       directory,
       helm,
       status,
+      summary,
       readSecret: async (name: string) => (await plane.call('GET', `${secrets}/${name}`)).data,
       createSecret: (name: string, stringData: object) =>
         plane.call('POST', secrets, { metadata: { name }, stringData }),
@@ -60,14 +64,14 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
         await expect
           .poll(() => Object.keys(machine.ready()).sort(), PATIENCE)
           .toEqual(podsOf(count))
-        const full = new RegExp(`${count} of ${count} voters.*strength: full(?!.*moves:)`, 's')
-        await expect.poll(() => status(), PATIENCE).toMatch(full)
+        const full = { ...FULL, quorum: `${count} of ${count}`, isMoving: false }
+        await expect.poll(() => summary(), PATIENCE).toMatchObject(full)
       },
     }
   }
 
   test('one pod grows to five, outlives a lost volume, and shrinks without a loss', async () => {
-    const { machine, helm, status, readSecret, untilFull } = await inNamespace('growing')
+    const { machine, helm, status, summary, readSecret, untilFull } = await inNamespace('growing')
     await helm('install', 'settings.request_log=false', '--wait')
     const secret = await readSecret('aether')
     const builds = new Builds({ host: machine.network.gateway, token: atob(secret['admin-token']) })
@@ -80,9 +84,8 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
 
     // Without a quorum the Job would wait until it fails.
     await helm('upgrade', 'replicas=1', '--no-hooks')
-    await expect
-      .poll(() => status(), PATIENCE)
-      .toMatch(/NO QUORUM.*aether-1 and aether-2 .*StatefulSet/s)
+    await expect.poll(() => summary(), PATIENCE).toMatchObject({ hasQuorum: false })
+    await expect.poll(() => status(), PATIENCE).toMatch(/aether-1 .*aether-2 .*StatefulSet/)
     await helm('upgrade', 'replicas=3')
     await untilFull(3)
 
@@ -95,12 +98,13 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     ])
     await expect
       .poll(() => machine.log('aether-0'), PATIENCE)
-      .toMatch(/empty data directory.*aether-2.*unreachable/s)
+      .toMatch(/empty.*aether-2.*unreachable/s)
     expect(machine.ready()).toEqual({})
     machine.pending.clear()
     await expect
-      .poll(() => status('aether-1'), PATIENCE)
-      .toMatch(/quorum: 2 of 3.*existing member.*aether cluster remove aether-0/s)
+      .poll(() => summary('aether-1'), PATIENCE)
+      .toMatchObject({ quorum: '2 of 3', waiting: [{ id: 'aether-0' }] })
+    expect(await status('aether-1')).toContain('aether cluster remove aether-0')
     await expect.poll(() => Object.keys(machine.ready()), PATIENCE).toHaveLength(2)
     expect(machine.ready()).not.toHaveProperty('aether-0')
     await builds.checkAll()
@@ -110,7 +114,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await builds.during(helm('upgrade', 'replicas=5').then(() => untilFull(5)))
 
     await helm('upgrade', 'replicas=3')
-    await expect.poll(() => status(), PATIENCE).toMatch(/aether-3 and aether-4 .*StatefulSet/)
+    await expect.poll(() => status(), PATIENCE).toMatch(/aether-3 .*aether-4 .*StatefulSet/)
     await helm('upgrade', 'replicas=5')
     await untilFull(5)
     await builds.checkAll()
@@ -126,7 +130,8 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
   })
 
   test('three pods with TLS take new images and keys under builds, and lose no request', async () => {
-    const { machine, directory, helm, status, createSecret, untilFull } = await inNamespace('three')
+    const { machine, directory, helm, status, summary, createSecret, untilFull } =
+      await inNamespace('three')
     const servername = 'aether.three.svc'
     const tls = makeCertificate(servername)
     const token = randomKey()
@@ -144,7 +149,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
       'monitoring.dashboard=true',
     ]
     await helm('install', values.join(), '--wait')
-    await expect.poll(() => status(), PATIENCE).toContain('none under-replicated')
+    await expect.poll(() => summary(), PATIENCE).toMatchObject({ isReplicated: true })
     const before = Object.values(machine.ready())
     const host = machine.network.gateway
     const builds = new Builds({ host, token, tls: { ca: tls['ca.crt'], servername } })
@@ -158,7 +163,9 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
 
     await builds.during(helm('upgrade', 'existingSecret=new-keys,previousSecret=keys', '--wait'))
     await untilFull(3)
-    await expect.poll(() => status(), PATIENCE).toMatch(/previous key.*remove it/)
+    await expect
+      .poll(() => summary(), PATIENCE)
+      .toMatchObject({ keys: { encryption: { waitingFor: [], withPreviousKey: podsOf(3) } } })
     await builds.during(helm('upgrade', 'previousSecret=', '--wait'))
     await untilFull(3)
 

@@ -69,7 +69,7 @@ export class Operator {
       systemctl kill --signal=KILL aether
       mv /var/lib/aether "$(mktemp -d -p /var/lib)"`)
     await machine.until(`test ${invocation} != ${killed}
-      journalctl --output cat _SYSTEMD_INVOCATION_ID=${invocation} | grep 'belongs to no cluster'`)
+      journalctl --output cat _SYSTEMD_INVOCATION_ID=${invocation} | grep 'aether cluster invite'`)
   }
 
   async close(): Promise<void> {

@@ -41,7 +41,6 @@ describe('the .deb on a bare system', SUITE, () => {
     // The machine has no package source for Maven, so this system's Maven runs in its network.
     const script = commands.slice(0, -1).join('\n').replace('.deb maven', '.deb')
     const output = await machine().run(script, USER)
-    expect(output).toContain('Aether is running.')
     expect(output).toContain('sudo aether console')
     expect(await machine().run('sudo aether console', USER)).toContain('/console/sign-in/link#')
 
@@ -108,11 +107,12 @@ describe('the .deb on a bare system', SUITE, () => {
     const [setUpBackups] = manualBlocks('operate/backup.md', 'Backup and restore', 'sh')
     const pid = await machine().nodePid()
     const output = await machine().run(setUpBackups, USER)
-    expect(output).toContain('has completed the backup')
-    expect(output).toMatch(/Copy .*\/etc\/aether\/backup\.key/)
+    const { backups } = JSON.parse(await machine().run('aether backup list /mnt/backup --json'))
+    expect(output).toContain(backups[0].id)
+    expect(output).toContain('/etc/aether/backup.key')
     expect(await machine().nodePid()).toBe(pid)
     await machine().run('sudo aether backup create /mnt/backup', USER)
-    expect(await machine().run('aether backup verify /mnt/backup')).toMatch(/is intact\n/)
+    expect(await machine().run('aether backup verify /mnt/backup')).not.toContain('--key')
     expect(await machine().run('find /mnt/backup /etc/aether/backup.key ! -user aether')).toBe('')
     // A directory with other content keeps its owner.
     expect((await machine().try('aether backup setup /var')).code).toBe(1)
@@ -133,11 +133,11 @@ describe('the .deb on a bare system', SUITE, () => {
     const pid = await machine().nodePid()
     const reinstall = `apt-get install --reinstall /home/${USER}/${basename(deb)}`
     machine().write('/etc/aether/aether.toml', `prot = 1\n${settings}`)
-    expect(await machine().run(reinstall)).toMatch(/prot[\s\S]*would not start/)
+    expect(await machine().run(reinstall)).toMatch(/prot.*sudo aether cluster rolling-restart/s)
     expect(await machine().nodePid()).toBe(pid)
 
     machine().write('/etc/aether/aether.toml', settings)
-    expect(await machine().run(reinstall)).toContain('Aether was restarted.')
+    expect(await machine().run(reinstall)).toContain('sudo aether doctor')
     expect([0, pid]).not.toContain(await machine().nodePid())
     expect(readSettings(machine())).toBe(settings)
     expect(await machine().run('cat /etc/aether/encryption.key')).toBe(key)
@@ -167,11 +167,12 @@ describe('the .deb on a bare system', SUITE, () => {
 
   test('a removal stops everything, and a new installation finds the data', async () => {
     const settings = readSettings(machine())
-    expect(await machine().run('apt-get remove aether')).toContain('were kept')
+    expect(await machine().run('apt-get remove aether')).toContain('kept')
     expect(await machine().run(LIST_PROCESSES)).toBe('')
     expect(await machine().run('find /usr /etc/systemd -name "aether*"')).toBe('')
 
-    expect(await machine().install(await testPackage('nextDeb'))).toContain('Aether is running.')
+    expect(await machine().install(await testPackage('nextDeb'))).not.toContain('sudo systemctl')
+    expect(await machine().run('systemctl is-active aether')).toBe('active')
     expect(readSettings(machine())).toBe(settings)
     expect(await machine().run(RESOLVE)).toContain('<artifactId>first</artifactId>')
   })

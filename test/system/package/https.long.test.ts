@@ -152,14 +152,14 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
       await expect(onClient(`curl -sS repo.example.com:${port}`)).rejects.toThrow('(7)')
     }
     const { output } = await machine().try('sudo aether doctor', USER)
-    expect(output).toContain('the repository has a current certificate')
+    expect(output).toMatch(/ok\b.*repository .*certificate/)
   })
 
   test('the two parts of the guide together are refused, with both ways out', async () => {
     configure(REPOSITORY + ROUTING)
     const { code, output } = await machine().try(RESTART, USER)
     expect(code).toBe(2)
-    expect(output).toMatch(/both need port 443.*another port.*its own address/)
+    expect(output).toMatch(/ 443 .* 8443\b.*host in \[routing]/)
     await onClient(`curl -fsS ${URL}/health/ready`)
   })
 

@@ -128,7 +128,7 @@ describe('isolation under the package', SUITE, () => {
     const [{ pid }] = await instances()
     const deb = await testPackage('deb')
     const responses = await whileWriting(async () => {
-      expect(await machine().install(deb)).toContain('Aether was restarted.')
+      expect(await machine().install(deb)).toContain('sudo aether doctor')
       await machine().until('aether blueprint status shop | grep -qi healthy')
       await run('aether infra upgrade')
     })

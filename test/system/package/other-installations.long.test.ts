@@ -72,7 +72,7 @@ describe('two packaged machines', SUITE, () => {
 
   test('an unused node joins while it runs, and root needs no token there', async () => {
     await b().run('rm -r /var/lib/aether; systemctl start aether; aether token create early')
-    expect(await b().run(joinCommand)).toMatch(/now in \/var\/lib\/aether\/before-join-/)
+    expect(await b().run(joinCommand)).toMatch(/\/var\/lib\/aether\/before-join-/)
     await b().run('systemctl start aether')
     await b().until('aether cluster status --check')
     expect(await b().run(RESOLVE)).toBe('stored')
@@ -165,7 +165,7 @@ describe("the .rpm, with Debian's rpm", SUITE, () => {
 
   test('installs a running node that requires tokens', async () => {
     await machine().run('apt-get install -y libatomic1')
-    expect(await install('rpm')).toContain('Aether is running.')
+    expect(await install('rpm')).toContain('sudo aether console')
     expect(await rpm('--query --requires aether')).toMatch(/^libatomic\.so\.1\(\)\(64bit\)$/m)
     expect(await rpm('--verify --nodeps aether')).toBe('')
     expect(await machine().run('curl -si 127.0.0.1:8080/repository/releases/')).toContain(' 401 ')
@@ -178,7 +178,7 @@ describe("the .rpm, with Debian's rpm", SUITE, () => {
   })
 
   test('upgrades the running node', async () => {
-    expect(await install('nextRpm')).toContain('Aether was restarted.')
+    expect(await install('nextRpm')).toContain('sudo aether doctor')
     expect(await runningVersion(machine())).toBe(NEXT_VERSION)
     expect(await machine().run(`systemctl is-enabled aether; ${RESOLVE}`)).toBe('enabled\nstored')
   })

@@ -55,7 +55,7 @@ describe('the .deb on a machine with a history', SUITE, () => {
     await machine().run('mv /etc/aether/encryption.key /root')
     const output = await machine().install(await testPackage('nextDeb'))
     await machine().run('test ! -e /etc/aether/encryption.key; mv /root/encryption.key /etc/aether')
-    expect(output).toMatch(/encryption_key_file.*would not start/s)
+    expect(output).toMatch(/encryption_key_file.*sudo aether cluster rolling-restart/s)
     expect(await machine().nodePid()).toBe(pid)
     expect(await repository()).toMatchObject({ version: PREVIOUS_RELEASE })
   })
@@ -71,7 +71,7 @@ describe('the .deb on a machine with a history', SUITE, () => {
     const output = await machine().run('dpkg-reconfigure aether 2>&1')
     machine().write(SETTINGS, settings)
     await machine().run('aether blueprint delete shop')
-    expect(output).toMatch(/action required.*in \[routing].*systemctl restart aether/s)
+    expect(output).toMatch(/\[routing].*systemctl restart aether/s)
     expect(await machine().nodePid()).toBe(pid)
   })
 

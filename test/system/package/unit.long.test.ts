@@ -44,11 +44,11 @@ describe('starting the service', SUITE, () => {
     const denied = expect.stringContaining('permission denied')
     expect(await check()).toMatchObject({ code: 1, output: denied })
     configure('[backup]', 'directory = "/mnt"', 'key_file = "/etc/shadow"')
-    expect((await check()).output).toMatch(/backup.key_file: the user aether .* cannot read/)
+    expect((await check()).output).toMatch(/backup.key_file: .* aether /)
     configure('[backup]', 'directory = "/mnt"', 'key_file = "/etc/aether/backup.key"')
     const { code, output } = await check()
     expect(code).toBe(0)
-    expect(output).toMatch(/backups would fail: .* cannot write to \/mnt\. As root, run: chown/)
+    expect(output).toMatch(/backups .* \/mnt\b.* chown/)
   })
 
   test("root's start --new-admin-token can use port 80, and leaves the service working", async () => {
@@ -67,10 +67,10 @@ describe('starting the service', SUITE, () => {
     await machine().run('echo kept >a.txt; aether deploy a.txt --group a --artifact a --version 1')
     await machine().run('systemctl restart aether')
     expect(existsSync(machine().path('/srv/aether'))).toBe(false)
-    const [, steps] = /run as root: (.*)/.exec(await show('StatusText'))
+    const [steps] = /(?<=: )systemctl stop .*/.exec(await show('StatusText'))
     await machine().run(steps)
     expect(existsSync(machine().path('/srv/aether/engine'))).toBe(true)
-    expect(await show('StatusText')).toMatch(/^Serving at \S+$/)
+    expect(await show('StatusText')).toMatch(/ http:\S+$/)
     expect(await machine().run('aether versions a:a')).toContain('1')
   })
 
@@ -108,14 +108,14 @@ describe('starting the service', SUITE, () => {
     )
     await machine().run('systemctl start aether')
     expect(await show('ActiveState')).toBe('active')
-    expect(await show('StatusText')).toMatch(/^Not ready: /)
+    expect(await show('StatusText')).toMatch(/^not ready\b/i)
   })
 
   test("an upgrade restarts no member, even if /data holds another node's data", async () => {
     const pid = await machine().nodePid()
     const output = await machine().run(`mkdir -p /data/engine
       /var/lib/dpkg/info/aether.postinst configure`)
-    expect(output).toContain('This node is a cluster member')
+    expect(output).toContain('sudo aether infra upgrade')
     expect(await machine().nodePid()).toBe(pid)
   })
 

@@ -8,7 +8,7 @@ import { badUsage, type Failure, fileFailure, refused } from '../../../client/fa
 export function localFailure(error: unknown): Failure {
   if (error instanceof AetherError) {
     const toFailure = error.code === 'settings-refused' ? badUsage : refused
-    return toFailure(error.message, error.next || undefined)
+    return { ...toFailure(error.message, error.next || undefined), cause: error.code }
   }
   const { path } = error as NodeJS.ErrnoException
   if (path === undefined) throw error

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { formatStatus } from '../../../../src/cli/commands/blueprint/blueprint-format.ts'
 import { aether, startServer, temporaryDirectory } from '../../fixture.ts'
 
 const applied = { name: 'shop', revision: 2, appliedMs: 0, by: 'admin', slices: [] }
@@ -66,6 +67,33 @@ test('list shows which blueprints have a canary', async () => {
     expect.stringMatching(/healthy, revision 3 gets 10% /),
     expect.stringMatching(/healthy {2,}0 of 0/),
   ])
+})
+
+test('the status shows Java, scaling, crashes, ports and detached directories', () => {
+  const web = { name: 'web', wanted: 1, healthy: 1, java: 25, autoscaling: { min: 1, max: 4 } }
+  const instance = {
+    ...{ id: 'shop.web.1', node: 'n1', state: 'healthy', restarts: 1, memoryBytes: 0 },
+    lifecycle: 'ACTIVE',
+    ports: { admin: 9000 },
+    lastCrash: { atMs: 0, reason: 'exited with code 7' },
+  }
+  const lines = formatStatus({
+    ...status,
+    slices: [web],
+    instances: [instance],
+    detachedDirectories: [{ id: 'shop.web.2', node: 'n2' }],
+    scalingDecisions: [{ atMs: 0, slice: 'web', from: 2, to: 1, reason: 'idle' }],
+  }).split('\n')
+  expect(lines).toEqual(
+    expect.arrayContaining([
+      'shop revision 2 is healthy: web 1 of 1 (scales from 1 to 4)',
+      'runtime: web on Java 25',
+      'last crash of shop.web.1, 1970-01-01 00:00 UTC: exited with code 7',
+      'ports of shop.web.1: admin 9000',
+      'detached data directories: shop.web.2 on n2',
+      expect.stringMatching(/web +2 → 1 +idle/),
+    ]),
+  )
 })
 
 test('run takes jars', async () => {

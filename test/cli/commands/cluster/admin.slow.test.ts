@@ -187,6 +187,36 @@ test('status names a disk that is slow, one that has stalled, and a clone', asyn
   expect(await statusWith({ duplicateAt: '10.0.0.9' })).toContain('stop the clone at 10.0.0.9')
 })
 
+test('status counts the chunks that lack copies, and advises on a disk that was rolled back', async () => {
+  const chunks = [
+    { copies: 0, count: 1 },
+    { copies: 2, count: 45 },
+  ]
+  const counts = { isCounted: true, partitions: [], damagedRecords: 0, unreferencedBytes: 0 }
+  const degraded = await answering(200, {
+    ...STATUS,
+    copies: { ...counts, chunks, chunksAgeMs: 3_000 },
+  })
+  expect((await degraded.run(['status'])).stdout).toContain(
+    '\nchunks: 45 chunks with two copies, 1 with NONE, counted 3 s ago\n',
+  )
+
+  const [n1, n2] = STATUS.members
+  const members = [n1, { ...n2, conflict: 'rolled-back' }]
+  const { run } = await answering(200, { ...STATUS, hasQuorum: false, members })
+  const { stdout } = await run(['status'])
+  expect(stdout).toContain('\nhistory: CONFLICT, the disk of n2 was rolled back')
+  expect(stdout).toContain('"Restore all machines from snapshots"')
+})
+
+test('status says which partitions need accept-loss', async () => {
+  const partitions = { ...STATUS.partitions, lost: 3, stranded: 5 }
+  const { run } = await answering(200, { ...STATUS, partitions })
+  expect((await run(['status'])).stdout).toMatch(
+    / 3 of 1024 LOST, and 5 WITHOUT A MAJORITY .*aether cluster accept-loss\n/,
+  )
+})
+
 test('status names a node that stalls, but not for one short stall', async () => {
   const statusWith = async (stalls: object) => {
     const members = [{ ...STATUS.members[0], vitals: vitals({ stalls }) }]

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import manifest from '../../../../package.json' with { type: 'json' }
+import { STALLED_MESSAGE } from '../../../../src/cluster/membership/liveness.driver.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { ClusterFixture, sendRequest } from '../../../support/fixture/cluster.ts'
 import { CpuQuota, missingCpuQuota } from '../../../support/fixture/cpu-quota.ts'
@@ -59,8 +60,8 @@ describe.skipIf(missing !== undefined)('under a CPU quota', () => {
     )
     expect(builds.reads.failures).toEqual([])
     for (const node of nodes) {
-      expect(status.stdout).toContain(`cpu: ${node.id} has stalled`)
-      expect(node.logTail(Infinity)).toContain('this node has stalled')
+      expect(status.stdout).toContain(`cpu: ${node.id} `)
+      expect(node.logTail(Infinity)).toContain(STALLED_MESSAGE)
       expect(node.logTail(Infinity)).not.toContain('MTU')
     }
   })

@@ -46,7 +46,9 @@ const status = async (arena: Arena, id: string) =>
   (await run(arena, id, 'cluster', 'status')).stdout
 
 const untilFull = (arena: Arena, id: string) =>
-  expect.poll(() => status(arena, id), PATIENT).toContain('strength: full')
+  expect
+    .poll(() => run(arena, id, 'cluster', 'status', '--check'), PATIENT)
+    .toMatchObject({ exitCode: 0 })
 
 /** For each file, the running nodes with its chunk on their disks. */
 function holdersOf(arena: Arena, files = FILES) {
@@ -111,8 +113,9 @@ test('damage is repaired or named, and space comes back while a member is down',
   }
   // The count and the list of files can be a heartbeat apart.
   await expect
-    .poll(() => status(arena, 'n3'), PATIENT)
-    .toSatisfy((text) => text.includes('chunks: 1 chunk with NO copy') && text.includes(lost.path))
+    .poll(async () => (await arena.status('n3')).copies.chunks, PATIENT)
+    .toContainEqual({ copies: 0, count: 1 })
+  await expect.poll(() => status(arena, 'n3'), PATIENT).toContain(lost.path)
   expect(await send(arena, 'n4', 'PUT', lost.path, lost.bytes)).toBeLessThan(300)
   await untilFull(arena, 'n3')
 
@@ -121,9 +124,10 @@ test('damage is repaired or named, and space comes back while a member is down',
   await expect
     .poll(async () => (await arena.status('n1')).copies.chunks[0]?.count, PATIENT)
     .toBeGreaterThanOrEqual(onFifth.length)
-  expect(await status(arena, 'n1')).toMatch(
-    /^chunks: \d+ chunks with two copies, counted \d+ s ago$/m,
-  )
+  expect((await arena.status('n1')).copies).toMatchObject({
+    chunks: [{ copies: 2 }],
+    chunksAgeMs: expect.any(Number),
+  })
   const [kept, deleted] = [FILES.slice(0, 20), FILES.slice(20)]
   for (const { path } of deleted) expect(await send(arena, 'n1', 'DELETE', path)).toBe(204)
   expect((await run(arena, 'n1', 'trash', 'purge', '--all')).exitCode).toBe(0)

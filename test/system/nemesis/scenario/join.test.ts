@@ -48,7 +48,7 @@ test('a node with data takes in two empty ones, which serve its data when it is 
   }, 'has everything everywhere')
   await until(async () => (await status()).partitions?.led.length === 3, 'shares the roles')
   // After each hand-over of roles, members count as behind until they report on the new table.
-  await expect.poll(async () => (await run('status')).stdout).toContain('\nstrength: full, ')
+  await expect.poll(() => run('status', '--check')).toMatchObject({ exitCode: 0 })
 
   await cluster.node('node-1').kill()
   for (const id of ['n2', 'n3']) {

@@ -13,7 +13,11 @@ import { type Trial, trial } from './trial.ts'
 
 const NODES = ['n1', 'n2', 'n3']
 const SLOW = { timeout: 60_000, interval: 200 }
-const ON = /^encryption: on with the key \w+$/m
+const SETTLED = { waitingFor: [], withPreviousKey: [] }
+const ON = {
+  encryption: { keyId: expect.any(String), ...SETTLED },
+  secret: { waitingFor: [], withPreviousSecret: [] },
+}
 
 /** The command line and the settings of the nodes, as an operator has them. */
 function operatorOf(arena: Arena) {
@@ -25,9 +29,11 @@ function operatorOf(arena: Arena) {
     expect(exitCode, stderr).toBe(0)
     return stdout
   }
+  const keys = async () => JSON.parse(await run('cluster status --json')).keys
   return {
     run,
-    status: () => expect.poll(() => run('cluster status'), SLOW),
+    keys,
+    status: () => expect.poll(keys, SLOW),
     /** A file with a key, as a value in TOML. */
     keyFile(name: string) {
       writeFileSync(join(directory, name), name.repeat(32), { mode: 0o600 })
@@ -64,7 +70,7 @@ async function underDeploys(arena: Arena, work: () => Promise<void>): Promise<vo
 
 test('encryption waits until all nodes have the key, and then leaves no clear text on any disk', async () => {
   const scenario = async ({ arena, commits }: Trial) => {
-    const { run, status, keyFile, configure } = operatorOf(arena)
+    const { run, keys, status, keyFile, configure } = operatorOf(arena)
     const withKey = (text: string) => `encryption_key_file = ${keyFile('first')}\n${text}`
     const restart = async (id: string, meanwhile = () => {}) => {
       await arena.node(id).stop()
@@ -76,14 +82,15 @@ test('encryption waits until all nodes have the key, and then leaves no clear te
       await run('secret set early', 'stored without a key')
       configure(['n1', 'n2'], withKey)
       for (const id of ['n1', 'n2']) await restart(id)
-      await status().toMatch(
-        /encryption: OFF, will be enabled .* has the key; currently n3 has no key$/m,
-      )
+      await status().toMatchObject({
+        encryption: { nextKeyId: expect.any(String), waitingFor: [{ node: 'n3' }] },
+      })
+      expect((await keys()).encryption.keyId).toBeUndefined()
       configure(['n3'], withKey)
       await restart('n3', () => {
         expect(searchFiles(arena.node('n3').data, ['stored without a key'])).not.toEqual([])
       })
-      await status().toMatch(ON)
+      await status().toEqual(ON)
       await run('secret set late', 'stored with a key')
       for (const id of NODES) {
         await restart(id, () => {
@@ -98,12 +105,12 @@ test('encryption waits until all nodes have the key, and then leaves no clear te
 
 test('two rolling restarts change the key and the secret, and no deploy fails', async () => {
   await trial(NODES, async ({ arena }) => {
-    const { run, status, keyFile, configure } = operatorOf(arena)
+    const { run, keys, status, keyFile, configure } = operatorOf(arena)
     await underDeploys(arena, async () => {
       configure(NODES, (text) => `encryption_key_file = ${keyFile('first')}\n${text}`)
       await run('cluster rolling-restart')
-      await status().toMatch(ON)
-      const [before] = ON.exec(await run('cluster status'))
+      await status().toEqual(ON)
+      const before = (await keys()).encryption.keyId
       await run('secret set db', 'a password')
 
       configure(NODES, (text) =>
@@ -113,12 +120,15 @@ test('two rolling restarts change the key and the secret, and no deploy fails', 
         ),
       )
       await run('cluster rolling-restart')
-      await status().toMatch(/previous key.*remove it.*\nsecret: every member/)
+      await status().toEqual({
+        encryption: { ...ON.encryption, withPreviousKey: NODES },
+        secret: { waitingFor: [], withPreviousSecret: NODES },
+      })
 
       configure(NODES, (text) => text.replace(/^previous_.*\n/gm, ''))
       await run('cluster rolling-restart')
-      await status().toMatch(ON)
-      expect(await run('cluster status')).not.toMatch(new RegExp(`${before}|secret:`))
+      await status().toEqual(ON)
+      expect((await keys()).encryption.keyId).not.toBe(before)
       expect(await run('secret list')).toContain('db')
     })
   })
@@ -131,7 +141,7 @@ test('a node that joins without the key stops and says why, and takes part once 
     configure(['n1'], withKey)
     await arena.node('n1').stop()
     await arena.start(['n1'])
-    await status().toMatch(ON)
+    await status().toEqual(ON)
     const joiner = await arena.cluster.prepareJoiner('n2')
     await joiner.start()
     const ended = joiner.ends()
@@ -139,10 +149,10 @@ test('a node that joins without the key stops and says why, and takes part once 
     await expect.poll(waiting, SLOW).toMatchObject([{ id: 'n2' }])
     await run('cluster add n2')
     expect((await ended).code).toBe(2)
-    expect(joiner.logTail()).toContain('but this node has none')
+    expect(joiner.logTail()).toContain('encryption_key_file')
     configure(['n2'], withKey)
     arena.members = ['n1', 'n2']
     await arena.start(['n2'])
-    await status().toMatch(ON)
+    await status().toEqual(ON)
   })
 })

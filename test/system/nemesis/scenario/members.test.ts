@@ -22,7 +22,7 @@ test('nodes are added, removed and replaced while one voter is down', () =>
     const ended = arena.node('n1').ends()
     await arena.remove('n1', 'n5')
     expect((await ended).code).not.toBeNull()
-    expect(arena.node('n1').logTail()).toMatch(/removed|no longer a member/)
+    expect(arena.node('n1').logTail()).toContain('aether cluster invite')
     await commits(20)
     expect(arena.members).toEqual(['n2', 'n4', 'n5'])
   }))

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { concurrently } from '../../../../src/base/concurrently.ts'
 import { aether } from '../../../cli/fixture.ts'
+import { including } from '../../../cluster/status-summary.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../../sim/random.ts'
 import { Arena, type ArenaOptions } from '../arena.ts'
@@ -43,10 +44,13 @@ test('a new node takes over from a drained one, and the files survive the loss o
     await join(arena, 'n4')
     await arena.until('n1', ({ partitions }) => partitions?.moves !== undefined)
     // Under load, n1 may briefly have no quorum.
-    const status = async () => (await cluster(arena, 'n1', 'status')).stdout
-    await expect
-      .poll(status)
-      .toMatch(/\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/)
+    const status = async () => JSON.parse((await cluster(arena, 'n1', 'status', '--json')).stdout)
+    const nodes = including({
+      node: 'n1',
+      incoming: 0,
+      outgoing: expect.toSatisfy((count) => count > 0),
+    })
+    await expect.poll(status).toMatchObject({ hasQuorum: true, partitions: { moves: { nodes } } })
 
     const ended = arena.node('n1').ends()
     arena.members = ['n2', 'n3', 'n4']
@@ -98,9 +102,8 @@ test('two nodes that are lost at once are removed only by force, and the rest go
     for (const id of ['n1', 'n2']) {
       expect((await cluster(arena, 'n3', 'remove', id, '--force')).exitCode).toBe(0)
     }
-    expect((await cluster(arena, 'n3', 'status')).stdout).toMatch(
-      /\d+ of 1024 WITHOUT A MAJORITY.*accept-loss/,
-    )
+    expect((await arena.status('n3')).partitions.stranded).toBeGreaterThan(0)
+    expect((await cluster(arena, 'n3', 'status')).stdout).toContain('aether cluster accept-loss')
     expect((await cluster(arena, 'n3', 'accept-loss')).exitCode).toBe(0)
     const { members } = await arena.settle('n3')
     expect(members.map(({ replicas }) => replicas)).toEqual([1_024, 1_024, 1_024])

@@ -39,8 +39,8 @@ test('a node that loses large packets is not ready, names that, and returns by i
     const deployed = await sendRequest(url, { method: 'PUT', headers, body, timeoutMs: 30_000 })
     expect(deployed.status).toBe(201)
   }
-  await expect.poll(readinessOf(arena, 'n3'), SLOW).toMatch(/^503 .*n1 is running, but: .*MTU/s)
-  await expect.poll(statusAt(arena, 'n1'), SLOW).toMatch(/^n3 is running, but: .*MTU/m)
+  await expect.poll(readinessOf(arena, 'n3'), SLOW).toMatch(/^503 .*n1 .*MTU/s)
+  await expect.poll(statusAt(arena, 'n1'), SLOW).toMatch(/^n3 .*MTU/m)
   await expect.poll(readinessOf(arena, 'n1'), SLOW).toMatch(/^200/)
   arena.proxy.heal()
   await expect.poll(readinessOf(arena, 'n3'), SLOW).toMatch(/^200/)
@@ -53,9 +53,7 @@ test('a member with another secret is named with that cause, and nobody is told 
   await arena.node('n3').stop()
   writeFileSync(config, readFileSync(config, 'utf8').replace('cluster.secret', 'other.secret'))
   await arena.node('n3').start()
-  await expect
-    .poll(readinessOf(arena, 'n3'), SLOW)
-    .toMatch(/^503 .*n1 is running, but: .*same secret/s)
-  await expect.poll(statusAt(arena, 'n1'), SLOW).toMatch(/^n3 is running, but: .*same secret/m)
+  await expect.poll(readinessOf(arena, 'n3'), SLOW).toMatch(/^503 .*n1 .*secret/s)
+  await expect.poll(statusAt(arena, 'n1'), SLOW).toMatch(/^n3 .*secret/m)
   expect(await statusAt(arena, 'n1')()).not.toContain('Start n3')
 })

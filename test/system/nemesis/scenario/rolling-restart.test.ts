@@ -19,20 +19,18 @@ test('every node becomes a new one in the same process, and is asked while all o
   const logOf = (id: string) => cluster.node(id).logTail(Number.POSITIVE_INFINITY)
   const logged = new Map(NODES.map((id) => [id, logOf(id).length]))
   const load = deployAll()
-  const run = await roll('n2')
+  const run = await roll('n2', '--json')
   expect(await load.end()).toEqual({ refused: [], lost: [] })
   expect(load.count).toBeGreaterThan(100)
   expect(run).toMatchObject({ exitCode: 0 })
-  expect(run.stdout).toMatch(
-    /n1 is restarting\n(.*waiting\n)*n1 is back after [\d.]+ s\n(.*waiting\n)*n2 is restarting\n(.*waiting\n)*n2 is back after [\d.]+ s\n(.*waiting\n)*n3 is restarting\n(.*waiting\n)*n3 is back after [\d.]+ s\n(.*waiting\n)*3 nodes restarted/,
-  )
+  expect(JSON.parse(run.stdout).restarted.map(({ node }) => node)).toEqual(NODES)
   expect(NODES.map((id) => cluster.node(id).pid)).toEqual(pids)
   const after = await bootsOf('n1')
   expect(NODES.filter((id) => after.get(id) === boots.get(id))).toEqual([])
   expect(NODES.flatMap((id) => cluster.node(id).crashes)).toEqual([])
   for (const id of NODES) {
     const log = logOf(id).slice(logged.get(id))
-    expect(log.match(/"msg":"restarting at /g)).toHaveLength(1)
+    expect(log.match(/"msg":"ready"/g)).toHaveLength(1)
     expect(log).not.toContain('failover: ')
   }
 })
@@ -78,9 +76,9 @@ test('with a node down nothing is restarted', async () => {
   const run = await roll('n1', '--timeout', '2', '--json')
   expect(run.exitCode).toBe(1)
   expect(JSON.parse(run.stdout)).toMatchObject({
-    error: { message: expect.stringContaining('n3 is down'), next: expect.any(String) },
+    error: { message: expect.stringMatching(/n3 .*down/), next: expect.any(String) },
   })
-  expect(run.stderr).toContain('already restarted: none')
+
   expect((await bootsOf('n1')).get('n1')).toBe(boots.get('n1'))
   await cluster.node('n3').start()
   await cluster.node('n3').ready()

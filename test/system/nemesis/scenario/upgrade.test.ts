@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import manifest from '../../../../package.json' with { type: 'json' }
 import { LEVEL } from '../../../../src/cluster/feature.ts'
+import { ALL_UPGRADED_MESSAGE } from '../../../../src/cluster/membership/member-changes.driver.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
 import {
@@ -20,12 +21,11 @@ import { type Trial, trial } from './trial.ts'
 
 const NODES = ['n1', 'n2', 'n3']
 const THIS_VERSION = join(import.meta.dirname, '../../../..')
-const ALL_UPGRADED = 'all members are upgraded'
 
 /** Counts the log lines that announce new features. */
 function countUpgrades({ cluster }: Arena): number {
   const logs = NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
-  return logs.join('').split(ALL_UPGRADED).length - 1
+  return logs.join('').split(ALL_UPGRADED_MESSAGE).length - 1
 }
 
 function runningVersions({ cluster }: Arena) {

@@ -1,6 +1,8 @@
 /** Three nodes in virtual time, of which some have a tenth of a core. */
 import { expect, test } from 'vitest'
+import { STALLED_MESSAGE } from '../../../../src/cluster/membership/liveness.driver.ts'
 import { FAILOVER_WAIT_MS, partitionsLed } from '../../../../src/cluster/partition/index.ts'
+import { NOT_SERVING_MESSAGE } from '../../../../src/cluster/takeover-log.driver.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../random.ts'
 import { MILLISECOND, World } from '../world.ts'
@@ -96,12 +98,13 @@ test('slow nodes name their stalls, and accuse neither each other nor the networ
     const atOnset = site.machines.flatMap(({ warnings }) => warnings.splice(0))
     const hasFailedOver = partitionsLed(site.table).size < site.machines.length
     // A node that has lost its partitions at the onset is slow in taking them back.
-    const expected = hasFailedOver ? /has stalled, so|cannot become the primary/ : /has stalled, so/
+    const expected = hasFailedOver ? [STALLED_MESSAGE, NOT_SERVING_MESSAGE] : [STALLED_MESSAGE]
+    const isExpected = (line) => expected.some((message) => line.includes(message))
     const failed = await readAndWrite(site, workload, SLOW_SECONDS)
     expect([...exceptFirstFailover(failedAtOnset), ...failed]).toEqual([])
     expect(atOnset.join('\n')).not.toContain('MTU')
     for (const machine of site.machines) {
-      expect(machine.warnings.filter((line) => !expected.test(line))).toEqual([])
+      expect(machine.warnings.filter((line) => !isExpected(line))).toEqual([])
       expect(machine.warnings.length).toBeGreaterThan(0)
       for (const { state, vitals } of site.statusAt(machine).members) {
         expect(state).toBe('up')
