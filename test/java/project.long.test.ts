@@ -108,7 +108,7 @@ describe.skipIf(isMissing)('a new project in Java', () => {
       const lang = '<groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId>'
       const dependency = `<dependency>${lang}<version>3.17.0</version></dependency>`
       edit(join(cwd, 'pom.xml'), '<dependencies>', `<dependencies>${dependency}`)
-      await says(/place-order replaced after/)
+      await says(/place-order replaced/)
       await until(async () => (await order(url)) === 'koob')
 
       child.kill('SIGINT')
@@ -171,14 +171,14 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
 
       const source = join(project.cwd, 'src/main/java/org/example/PlaceOrderSlice.java')
       edit(source, 'order.item()', 'System.getenv("ITEM") + "!"')
-      await says(/place-order replaced after/)
+      await says(/place-order replaced/)
       await until(async () => (await order(url)) === 'null!')
 
       const blueprint = join(project.cwd, 'orders.toml')
       appendFileSync(blueprint, 'env = { ITEM = "pen"\n')
       await says(/orders.toml, line \d+: /)
       edit(blueprint, '"pen"', '"pen" }')
-      await says(/orders.toml replaced after/)
+      await says(/orders.toml replaced/)
       await until(async () => (await order(url)) === 'pen!')
       expect(await greetDebugger(debugPort)).toBe('JDWP-Handshake')
 

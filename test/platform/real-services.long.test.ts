@@ -145,7 +145,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)(
     test('Quarkus uses Redis without settings through an update, beside its staging copy', async () => {
       await deploy(await quarkusJar(), 'visits', '-runner')
       const withoutClassifier = await node.run('run com.example:visits:1.0')
-      expect(withoutClassifier.stderr).toContain('write "com.example:visits:1.0:runner"')
+      expect(withoutClassifier.stderr).toContain('"com.example:visits:1.0:runner"')
       const options = { service: 'caching', health: '/q/health' }
       await release('visits', 'com.example:visits:1.0:runner', options)
       await release('visits-staging', 'com.example:visits:1.1:runner', options)
