@@ -2,7 +2,7 @@
  * Takes the commands that a status or an error recommends from the output, and runs them in that
  * state. `snapshots.long.test.ts` does the same for restored snapshots.
  */
-import { renameSync, writeFileSync } from 'node:fs'
+import { renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
@@ -65,6 +65,7 @@ async function startCluster(size: number) {
 
   async function moveAside(advice: string) {
     await follow(advice, 'stop', { '<directory>': lost.data })
+    rmSync(`${lost.data}.old`, { recursive: true, force: true })
     renameSync(lost.data, `${lost.data}.old`)
   }
 
@@ -85,25 +86,26 @@ async function startCluster(size: number) {
   return { cluster, directory, nodes, kept, lost, admin, ...steps }
 }
 
-const FAULTS = {
-  'a damaged disk': (data) => writeFileSync(join(data, 'consensus/identity'), 'damaged'),
-  'the wrong data directory': (data) => renameSync(data, `${data}.unmounted`),
-}
+/** The wrong directory comes first, since only a founder exits over it. A node that has joined waits. */
+const FAULTS = [
+  (data) => renameSync(data, `${data}.unmounted`),
+  (data) => writeFileSync(join(data, 'consensus/identity'), 'damaged'),
+]
 
 /** Restarts the node with the fault, and returns the error with which it exits. */
-async function startError(node, fault: keyof typeof FAULTS) {
+async function startError(node, fault) {
   await node.kill()
   await killRunner(node.data)
-  FAULTS[fault](node.data)
+  fault(node.data)
   node.launch()
   expect((await node.ends()).code).not.toBe(0)
   const log = node.logTail(10_000)
   return log.slice(log.lastIndexOf('\naether: '))
 }
 
-for (const fault of Object.keys(FAULTS) as (keyof typeof FAULTS)[]) {
-  test(`one of two nodes has ${fault}: recover, stop, invite, join`, async () => {
-    const { lost, admin, recover, moveAside, invite, expectHealthy } = await startCluster(2)
+test('one of two nodes has a wrong or damaged disk: recover, stop, invite, join', async () => {
+  const { lost, admin, recover, moveAside, invite, expectHealthy } = await startCluster(2)
+  for (const fault of FAULTS) {
     const advice = await startError(lost, fault)
     const { stderr } = await admin.run(...commandIn(advice, 'cluster remove'))
     expect(stderr).toContain('aether cluster recover')
@@ -112,10 +114,12 @@ for (const fault of Object.keys(FAULTS) as (keyof typeof FAULTS)[]) {
     await moveAside(advice)
     await invite(advice)
     await expectHealthy(2)
-  })
+  }
+})
 
-  test(`one of three nodes has ${fault}: remove, stop, add`, async () => {
-    const { cluster, lost, follow, statusWith, moveAside, expectHealthy } = await startCluster(3)
+test('one of three nodes has a wrong or damaged disk: remove, stop, add', async () => {
+  const { cluster, lost, follow, statusWith, moveAside, expectHealthy } = await startCluster(3)
+  for (const fault of FAULTS) {
     const advice = await startError(lost, fault)
     await follow(advice, 'cluster remove')
     await moveAside(advice)
@@ -125,8 +129,8 @@ for (const fault of Object.keys(FAULTS) as (keyof typeof FAULTS)[]) {
     expect(commandIn(waiting, 'cluster add')).toEqual(commandIn(advice, 'cluster add'))
     await follow(advice, 'cluster add')
     await expectHealthy(3)
-  })
-}
+  }
+})
 
 test('the only member has a damaged disk: stop, salvage', async () => {
   const { directory, lost, follow, expectHealthy } = await startCluster(1)
@@ -144,15 +148,21 @@ test('the only member has a damaged disk: stop, salvage', async () => {
   await expectHealthy(1)
 })
 
-test('the only member is to be removed: invite, join', async () => {
-  const { cluster, admin, invite, expectHealthy } = await startCluster(1)
+test('a removal of the only member fails: invite, join; and one without a quorum: recover', async () => {
+  const { cluster, admin, invite, recover, expectHealthy } = await startCluster(1)
   const { stderr } = await admin.run('cluster', 'remove', 'n1')
   await invite(stderr, await cluster.prepareJoiner('n2'))
   await expectHealthy(2)
+
+  await cluster.node('n2').kill()
+  await untilStatus(admin, { hasQuorum: false })
+  await recover((await admin.run('cluster', 'remove', 'n2')).stderr)
+  await expectHealthy(1)
 })
 
-test('a node is down: start, drain, and then stop, invite, join', async () => {
-  const { lost, follow, statusWith, moveAside, invite, expectHealthy } = await startCluster(3)
+test('a node is down: start, drain, stop, invite, join; and when it is lost: remove', async () => {
+  const { lost, admin, follow, statusWith, moveAside, invite, expectHealthy } =
+    await startCluster(3)
   await lost.kill()
   const advice = await statusWith('cluster drain')
   await start(lost)
@@ -160,22 +170,11 @@ test('a node is down: start, drain, and then stop, invite, join', async () => {
   await moveAside(lost.logTail())
   await invite(lost.logTail())
   await expectHealthy(3)
-})
 
-test('a node is permanently lost: remove', async () => {
-  const { lost, admin, follow, statusWith } = await startCluster(3)
   await lost.kill()
   await follow(await statusWith('cluster remove'), 'cluster remove')
   await untilStatus(admin, { quorum: '2 of 2' })
   expect(await admin.digest(jarPath('release'))).toBe(sha256(RELEASE))
-})
-
-test('a removal fails without a quorum: recover', async () => {
-  const { lost, admin, statusWith, recover, expectHealthy } = await startCluster(2)
-  await lost.kill()
-  await statusWith('NO QUORUM')
-  await recover((await admin.run('cluster', 'remove', lost.id)).stderr)
-  await expectHealthy(1)
 })
 
 test('three of four nodes are permanently lost: recover, accept-loss', async () => {

@@ -1,9 +1,10 @@
-/** Programs that know nothing of proxies, behind the routers of three nodes. */
+/** Programs that know nothing of proxies, behind the public and internal ports of three routers. */
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest'
+import { sendRequest } from '../../support/fixture/cluster.ts'
 import { NODES, Site } from './site.ts'
 
 let site: Site
@@ -90,4 +91,32 @@ test('aether run prints an address that works, whatever the context path', async
   const noteOnRoute = /tracer .* \/tracer\/.* \/tracer\//
   expect(await run('1', '/tracer/')).toMatch(noteOnRoute)
   expect(await run('2', '/tracer/')).not.toMatch(noteOnRoute)
+})
+
+test('every node serves an internal route on its own loopback port, and none in public', async () => {
+  await site.store(
+    'stock',
+    '1',
+    'export default () => new Response(process.env.AETHER_INTERNAL_URL)',
+  )
+  const applied = await site.apply(
+    'depot',
+    `requires = ["http-routing"]
+    [slices]
+    "com.acme:stock:1" = 1
+    [routing]
+    "/stock/*" = { slice = "stock", internal = true }`,
+  )
+  expect(applied.exitCode, applied.stderr).toBe(0)
+  const urlOn = (id) => {
+    const { port } = new URL(site.arena.node(id).origin)
+    return `http://127.0.0.1:${Number(port) + 11_500}/depot`
+  }
+  const [{ node: home }] = await site.healthy('depot')
+  for (const id of NODES) {
+    const call = async () => (await sendRequest(`${urlOn(id)}/stock/`)).body
+    await expect.poll(call, { timeout: 60_000, interval: 200 }).toBe(urlOn(home))
+    const headers = { 'Aether-Internal': 'internal:default' }
+    expect((await sendRequest(`${site.router(id)}/stock/`, { headers })).status).toBe(404)
+  }
 })

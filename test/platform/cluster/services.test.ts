@@ -1,22 +1,16 @@
 /** Versions of services on three nodes: taken one node after the other, taken back where they fail, and kept through every end. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import type { Service } from '../../../src/api-types/services.ts'
 import { NO_QUORUM } from '../../../src/node/bring-up.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 
-let site: Site
-
-// A cluster never returns to the services that it began with, so each test has its own.
-beforeEach(async ({ onTestFinished }) => {
-  const own = await Site.open()
-  onTestFinished(() => own.close())
-  site = own
-  await until(async () => (await services()).length === 2)
-})
+const site = sharedSite()
+beforeAll(() => until(async () => (await services()).length === 2))
 
 async function services(at = 'n1'): Promise<readonly Service[]> {
   const { stdout } = await site.run(['infra', 'list', '--json'], { at })
@@ -84,90 +78,86 @@ const ask = (method: string, path: string, body: object) =>
     timeoutMs: 60_000,
   })
 
-test('a version that nobody has deployed is refused with those that there are', async () => {
-  const { exitCode, stderr } = await site.run(['infra', 'upgrade', 'artifact-repo', '9.9.9'])
-  expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/artifact-repo 9\.9\.9\b.* \d+\.\d+\.\d+/)
-})
-
-test('a version that does not start stops at the first node, and is taken back there', async () => {
-  await deploy('1.1.0', "slice.start = async () => { throw new Error('its store is closed') }")
-  const { exitCode, stderr } = await site.run(['cluster', 'rolling-restart'], { at: 'n2' })
-  expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/1\.1\.0.*n1.*its store is closed/)
-  expect(stderr).toContain('aether infra upgrade artifact-repo')
-  expect(await running()).toEqual(['', '', ''])
-  const { failure, deployed } = await repository()
-  expect([failure?.node, deployed]).toEqual(['n1', undefined])
-})
-
-/** Has n1 restart into a new version, and waits until that has killed it at the moment `trap`. */
-async function killWhileUpgrading(trap: string, code = ''): Promise<void> {
-  const version = '1.2.0'
+/** Has n1 restart into `version`, and waits until that has killed it at the moment `trap`. */
+async function killWhileUpgrading(version: string, trap: string, code = ''): Promise<void> {
   await deploy(version, TELLING(version, trap) + code)
   expect(await ask('PUT', 'services/artifact-repo', { version })).toMatchObject({ status: 202 })
   const node = site.arena.node('n1')
   void node.ends()
-  expect(await ask('POST', 'cluster/restart', { node: 'n1' })).toMatchObject({ status: 202 })
+  // It is refused until the cluster has noticed that the restart before it has ended.
+  await until(async () => (await ask('POST', 'cluster/restart', { node: 'n1' })).status === 202)
   await until(() => !node.isRunning)
 }
 
-test.each(['loaded', 'started', 'active', 'noted'])(
-  'a node that is killed when its next version is being %s goes on with it',
-  async (trap) => {
-    await killWhileUpgrading(trap)
+// A cluster never returns to the services that it began with, so the versions rise from test to test.
+describe('a new version of the repository', { shuffle: false }, () => {
+  test('is refused with those that there are, if nobody has deployed it', async () => {
+    const { exitCode, stderr } = await site.run(['infra', 'upgrade', 'artifact-repo', '9.9.9'])
+    expect(exitCode).toBe(1)
+    expect(stderr).toMatch(/artifact-repo 9\.9\.9\b.* \d+\.\d+\.\d+/)
+  })
+
+  test('stops at the first node and is taken back there, if it does not start', async () => {
+    await deploy('1.1.0', "slice.start = async () => { throw new Error('its store is closed') }")
+    const { exitCode, stderr } = await site.run(['cluster', 'rolling-restart'], { at: 'n2' })
+    expect(exitCode).toBe(1)
+    expect(stderr).toMatch(/1\.1\.0.*n1.*its store is closed/)
+    expect(stderr).toContain('aether infra upgrade artifact-repo')
+    expect(await running()).toEqual(['', '', ''])
+    const { failure, deployed } = await repository()
+    expect([failure?.node, deployed]).toEqual(['n1', undefined])
+  })
+
+  test.each([
+    ['loaded', '1.2.0'],
+    ['started', '1.3.0'],
+    ['active', '1.4.0'],
+    ['noted', '1.5.0'],
+  ])('is kept by a node that is killed while it is being %s', async (trap, version) => {
+    await killWhileUpgrading(version, trap)
     await site.arena.start(['n1'])
-    expect(await running()).toEqual(['1.2.0', '', ''])
-  },
-)
+    expect(await running()).toEqual([version, '', ''])
+  })
 
-test('a node that is killed when it is ready keeps its new version', async () => {
-  await killWhileUpgrading('noted', SLOW_DISK)
-  await site.arena.start(['n1'])
-  for (const id of ['n1', 'n2']) await site.arena.node(id).kill()
-  await site.arena.start()
-  expect(await running()).toEqual(['1.2.0', '', ''])
-})
+  test('is kept by a node that is killed when it is ready', async () => {
+    await killWhileUpgrading('1.6.0', 'noted', SLOW_DISK)
+    await site.arena.start(['n1'])
+    for (const id of ['n1', 'n2']) await site.arena.node(id).kill()
+    await site.arena.start()
+    expect(await running()).toEqual(['1.6.0', '', ''])
+  })
 
-/** Resolves with what the rolling restart has printed. */
-async function upgrade(version: string): Promise<string> {
-  await deploy(version, TELLING(version))
-  const { exitCode, stdout, stderr } = await site.run(['cluster', 'rolling-restart'])
-  expect(exitCode, stderr).toBe(0)
-  await until(async () => (await repository()).version === version)
-  return stdout
-}
+  test('reaches all nodes in a rolling restart, also after a change that was left', async () => {
+    await deploy('2.0.0', TELLING('2.0.0'))
+    const { exitCode, stdout, stderr } = await site.run(['cluster', 'rolling-restart'])
+    expect(exitCode, stderr).toBe(0)
+    expect(stdout).toContain('→ 2.0.0')
+    await until(async () => (await repository()).version === '2.0.0')
+    expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+  })
 
-test('a deploy and a rolling restart upgrade all nodes, also after a change that was left', async () => {
-  await killWhileUpgrading('noted')
-  await site.arena.start(['n1'])
-  expect(await upgrade('2.0.0')).toContain('→ 2.0.0')
-  expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
-})
+  test('is taken by a node that has served another version without a quorum', async () => {
+    for (const id of NODES) await site.arena.node(id).kill()
+    const survivor = site.arena.node('n3')
+    rmSync(join(survivor.data, 'slices/artifact-repo.json'))
+    survivor.serveIsolated()
+    await survivor.start()
+    await until(() => survivor.logTail().includes(NO_QUORUM))
+    await site.arena.start()
+    expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+  })
 
-test('a node that has served another version without a quorum takes that of the cluster', async () => {
-  await upgrade('2.0.0')
-  for (const id of NODES) await site.arena.node(id).kill()
-  const survivor = site.arena.node('n3')
-  rmSync(join(survivor.data, 'slices/artifact-repo.json'))
-  survivor.serveIsolated()
-  await survivor.start()
-  await until(() => survivor.logTail().includes(NO_QUORUM))
-  await site.arena.start()
-  expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
-})
-
-test('the whole cluster is switched off and on, and one node comes back with an empty disk', async () => {
-  await upgrade('2.0.0')
-  await Promise.all(NODES.map((id) => site.arena.node(id).kill()))
-  await site.arena.start()
-  expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
-  const { arena } = site
-  await arena.node('n3').stop()
-  await arena.remove('n3', 'n1')
-  await arena.cluster.empty('n3')
-  await arena.node('n3').start()
-  await arena.admit('n3', 'n1')
-  await arena.start()
-  expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+  test('outlives a power loss of the whole cluster, and the disk of one node', async () => {
+    await Promise.all(NODES.map((id) => site.arena.node(id).kill()))
+    await site.arena.start()
+    expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+    const { arena } = site
+    await arena.node('n3').stop()
+    await arena.remove('n3', 'n1')
+    await arena.cluster.empty('n3')
+    await arena.node('n3').start()
+    await arena.admit('n3', 'n1')
+    await arena.start()
+    expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+  })
 })
