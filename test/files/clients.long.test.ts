@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { until } from '../platform/cluster/site.ts'
+import { rounds } from '../support/fixture/seed.ts'
 import { isInstalled, Maven, missingMaven, run } from '../system/clients/maven.ts'
 import { bytesOf, download, MIB, md5, outcomeOf, s3Client, uploadParts } from './client.ts'
 import { hasGarage, startGarage } from './garage.ts'
@@ -76,43 +77,47 @@ const SERVERS = {
   garage: () => ({ ...garage, killDuring: async () => {} }),
 }
 
-describe.each(hasGarage ? ['aether', 'garage'] : ['aether'])('against %s', (name) => {
-  test.skipIf(!isInstalled('aws-current', '--version'))(
-    'aws s3 sync goes up and down',
-    async () => {
+// The run against Garage checks only that these tests expect what S3 does.
+describe.each(hasGarage ? rounds(['aether'], ['aether', 'garage']) : ['aether'])(
+  'against %s',
+  (name) => {
+    test.skipIf(!isInstalled('aws-current', '--version'))(
+      'aws s3 sync goes up and down',
+      async () => {
+        const server = SERVERS[name]()
+        const { cwd, succeed } = shellFor(server)
+        await succeed('aws-current s3 mb s3://synced')
+        await Promise.all([
+          succeed('aws-current s3 sync tree s3://synced'),
+          server.killDuring('synced'),
+        ])
+        expect(await succeed('aws-current s3 sync tree s3://synced')).toBe('')
+        // Garage has no GetObjectTagging, which the copy of a large object asks for.
+        const props = name === 'garage' ? ' --copy-props none' : ''
+        await succeed(`aws-current s3 mv s3://synced/large.bin s3://synced/moved.bin${props}`)
+        await succeed('aws-current s3 sync s3://synced/many s3://synced/copied')
+        await succeed('aws-current s3 sync s3://synced back')
+        for (const [file, size] of Object.entries(FILES)) {
+          const read = readFileSync(join(cwd, 'back', file.replace('large', 'moved')))
+          expect(md5(read), file).toBe(md5(bytesOf(file, size)))
+        }
+        await succeed('aws-current s3 rb --force s3://synced')
+      },
+    )
+
+    test.skipIf(!isInstalled('rclone', 'version'))('rclone check finds no difference', async () => {
       const server = SERVERS[name]()
       const { cwd, succeed } = shellFor(server)
-      await succeed('aws-current s3 mb s3://synced')
-      await Promise.all([
-        succeed('aws-current s3 sync tree s3://synced'),
-        server.killDuring('synced'),
-      ])
-      expect(await succeed('aws-current s3 sync tree s3://synced')).toBe('')
-      // Garage has no GetObjectTagging, which the copy of a large object asks for.
-      const props = name === 'garage' ? ' --copy-props none' : ''
-      await succeed(`aws-current s3 mv s3://synced/large.bin s3://synced/moved.bin${props}`)
-      await succeed('aws-current s3 sync s3://synced/many s3://synced/copied')
-      await succeed('aws-current s3 sync s3://synced back')
-      for (const [file, size] of Object.entries(FILES)) {
-        const read = readFileSync(join(cwd, 'back', file.replace('large', 'moved')))
-        expect(md5(read), file).toBe(md5(bytesOf(file, size)))
-      }
-      await succeed('aws-current s3 rb --force s3://synced')
-    },
-  )
-
-  test.skipIf(!isInstalled('rclone', 'version'))('rclone check finds no difference', async () => {
-    const server = SERVERS[name]()
-    const { cwd, succeed } = shellFor(server)
-    const sync = () => succeed('rclone sync --s3-upload-cutoff 6M tree store:cloned')
-    await Promise.all([sync(), server.killDuring('cloned')])
-    rmSync(join(cwd, 'tree/many/3'), { recursive: true })
-    await sync()
-    expect(await succeed('rclone check tree store:cloned')).toContain('0 differences found')
-    expect(await succeed('rclone check --download tree store:cloned')).toContain('106 matching')
-    await succeed('rclone purge store:cloned')
-  })
-})
+      const sync = () => succeed('rclone sync --s3-upload-cutoff 6M tree store:cloned')
+      await Promise.all([sync(), server.killDuring('cloned')])
+      rmSync(join(cwd, 'tree/many/3'), { recursive: true })
+      await sync()
+      expect(await succeed('rclone check tree store:cloned')).toContain('0 differences found')
+      expect(await succeed('rclone check --download tree store:cloned')).toContain('106 matching')
+      await succeed('rclone purge store:cloned')
+    })
+  },
+)
 
 // Not against Garage 2.2, which answers its first upload with "Invalid signature".
 test.skipIf(missingMaven() !== undefined)('the SDK for Java needs only the variables', async () => {

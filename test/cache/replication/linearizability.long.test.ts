@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { checkLinearizability, type Operation } from '../../system/sim/linearizability.ts'
 import { Random } from '../../system/sim/random.ts'
 import { type RegisterInput, registerModel, UNWRITTEN } from '../../system/sim/register.ts'
@@ -69,7 +70,7 @@ class Readers {
 
 const TITLE = 'a cache with a quorum is like a single copy while nodes die and are cut off: seed %i'
 
-test.each([1, 2, 3, 4, 5, 6])(TITLE, expectLinearizable)
+test.each(seeds(rounds(2, 6)))(TITLE, expectLinearizable)
 
 async function expectLinearizable(seed: number): Promise<void> {
   const random = new Random(seed)

@@ -7,6 +7,7 @@ import { VERSION } from '../../../src/base/program-version.disk.ts'
 import { compile, LIBRARY_JAR, sliceFiles } from '../../java/fixture.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { NODES, Site } from './site.ts'
 
@@ -89,7 +90,7 @@ async function measureAbsence(id: string, isOver: () => boolean): Promise<number
   return 0
 }
 
-test.each([PREVIOUS_RELEASE, VERSION])(
+test.each(rounds([VERSION], [PREVIOUS_RELEASE, VERSION]))(
   'no order fails with the library of %s',
   async (version) => {
     onTestFailed(() => console.error(site.complaints()))
