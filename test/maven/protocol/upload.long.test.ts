@@ -121,7 +121,9 @@ describe('an upload with Expect: 100-continue', () => {
       const answer = await wire.answer()
       expect(answer?.status).toBe(status)
       expect(answer?.headers['content-type']).toBe('application/problem+json')
-      expect(answer?.reason).toMatch(/^[A-Z][\w -]+(: [A-Za-z ,]+)?$/)
+      // Only the command that takes a release back repeats anything of the request.
+      const reason = answer?.reason.replace(/: aether delete org\.upload:app:1\.0 [\w -]+$/, '')
+      expect(reason).toMatch(/^[A-Z][\w -]+(: [A-Za-z ,]+)?$/)
       // What would follow on this connection could be the body or a request; so there must be no next one.
       expect(answer?.headers.connection).toBe('close')
       expect(await wire.rest()).toBe('')
