@@ -121,6 +121,16 @@ test.each([
   })
 })
 
+test('a call says what the client has requested, whatever the client claims', async () => {
+  const claim = { 'Aether-Route': 'GET /ping /ping' }
+  for (const to of [port, farPort]) {
+    expect((await ask('PUT', '//orders//a%20b?lang=de', '1', claim, to)).headers).toMatchObject({
+      'aether-route': 'PUT /orders/a%20b?lang=de /orders/{id}',
+      'x-forwarded-for': expect.any(String),
+    })
+  }
+})
+
 test('a path with a wrong encoding is refused', async () => {
   expect(await ask('GET', '/orders/%ff')).toMatchObject({ status: 400 })
 })

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER } from '../../slice/calls/index.ts'
-import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
+import { encodePath, type Route, type RoutedCall } from '../../slice/route-table/index.ts'
 
 /** HTTP request that calls a slice method: `POST /<method>` with a JSON body. */
 export type CallRequest = {
@@ -84,6 +84,14 @@ export function callRequest(
     start: asChunk(start),
     body: { framing: 'chunked', isEmbedded: true },
   })
+}
+
+/**
+ * Returns the header that shows a slice's filters what the client has requested: the method, the
+ * target and the route's path.
+ */
+export function routeHeader(method: string, target: string, { path }: Pick<Route, 'path'>) {
+  return ['Aether-Route', `${method} ${target} ${encodePath(path)}`] as const
 }
 
 /** Frames ASCII text as one chunk of HTTP's chunked encoding. */

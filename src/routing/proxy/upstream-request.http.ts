@@ -1,8 +1,8 @@
-import type { Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
 import { pathAfter, type RequestTarget, withMergedSlashes } from '../../slice/route-table/index.ts'
 import { requestHead, withoutBody } from '../upstream/request-head.ts'
-import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
+import { type CallRefusal, type CallRequest, callRequest, routeHeader } from './call-request.ts'
 import { INTERNAL_HEADER } from './internal-routes.ts'
 import { JsonInput } from './json-input.ts'
 import type { Expectation, UpstreamRequest } from './response.http.ts'
@@ -50,13 +50,17 @@ export function callOf(
   { path, query }: RequestTarget,
   route: Route & { readonly call: RoutedCall },
 ): Result<CallRequest, CallRefusal> {
-  const { headers } = request
-  return callRequest(route, withMergedSlashes(path), new URLSearchParams(query), {
+  const { method = '', headers } = request
+  const matchedPath = withMergedSlashes(path)
+  const call = callRequest(route, matchedPath, new URLSearchParams(query), {
     framing: body,
     contentType: headers['content-type'],
     contentLength: headers['content-length'],
     isEncoded: (headers['content-encoding'] ?? 'identity') !== 'identity',
   })
+  if (!call.ok) return call
+  const added = routeHeader(method, matchedPath + query, route)
+  return ok({ ...call.value, headers: [...call.value.headers, ...added] })
 }
 
 export function upstreamRequestOfCall(incoming: Incoming, call: CallRequest): UpstreamRequest {

@@ -18,8 +18,9 @@ public interface HttpRouting {
   void unregister(Route... routes);
 
   /**
-   * Adds a filter to all current and future routes of the slice. Filters run in the order in which
-   * they were added, and before the filters of an individual route.
+   * Adds a filter to all current and future routes of the slice, including those that its blueprint
+   * maps to exported methods. Calls from other slices are not filtered. Filters run in the order in
+   * which they were added, and before the filters of an individual route.
    */
   void filter(RouteFilter filter);
 

@@ -10,7 +10,7 @@ public interface Request {
   /** Returns the HTTP method in uppercase. */
   String method();
 
-  /** Returns the path as the client sent it, without the query. */
+  /** Returns the percent-encoded path, without the query and without repeated slashes. */
   String path();
 
   /**

@@ -40,16 +40,22 @@ final class HttpServer {
 
   private final ServerSocket listener = new ServerSocket();
   private final Router router;
+  private final SliceRoutes routes;
   private final Callee callee;
   private final Semaphore connectionPermits = new Semaphore(CONNECTIONS_MAX);
   private final Set<ServedLink> links = ConcurrentHashMap.newKeySet();
   private final AtomicInteger activeRequests = new AtomicInteger();
 
-  HttpServer(InetSocketAddress address, Router router, Callee callee) throws IOException {
+  HttpServer(InetSocketAddress address, Router router, RunningSlice slice) throws IOException {
     this.router = router;
-    this.callee = callee;
+    this.routes = slice.routes;
+    this.callee = slice.callee();
     listener.setReuseAddress(true);
     listener.bind(address, CONNECTIONS_MAX);
+  }
+
+  int port() {
+    return listener.getLocalPort();
   }
 
   /** Accepts connections until {@link #close} is called. */
@@ -121,8 +127,7 @@ final class HttpServer {
         connection.out.write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(US_ASCII));
         connection.out.flush();
       }
-      boolean isCall = head.header("aether-call") != null;
-      Response response = isCall ? serveCall(head, body) : router.answer(head, body);
+      Response response = answer(head, body);
       // An interrupt that the handler left would close the connection.
       Thread.interrupted();
       boolean closesConnection =
@@ -140,6 +145,17 @@ final class HttpServer {
     } finally {
       activeRequests.decrementAndGet();
     }
+  }
+
+  private Response answer(HttpHead head, HttpBody body) throws IOException {
+    if (head.header("aether-call") == null) {
+      return router.answer(head, body);
+    }
+    // Every router sets this header, including that of 0.12.0, which sends no Aether-Route.
+    boolean isFromRouter = head.header("x-forwarded-for") != null;
+    return isFromRouter
+        ? routes.handleMapped(head, body, _ -> serveCall(head, body))
+        : serveCall(head, body);
   }
 
   private void serveFrames(Connection connection) throws IOException {

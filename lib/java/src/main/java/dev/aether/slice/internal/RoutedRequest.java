@@ -27,6 +27,8 @@ final class RoutedRequest implements Request {
   private static final Pattern JSON_TYPE =
       Pattern.compile("application/(?:[\\w.-]+\\+)?json\\s*(?:;.*)?", Pattern.CASE_INSENSITIVE);
 
+  private static final Pattern REPEATED_SLASHES = Pattern.compile("/{2,}");
+
   final SliceRoutes owner;
   final Route route;
 
@@ -77,7 +79,8 @@ final class RoutedRequest implements Request {
 
   @Override
   public String path() {
-    return head.line().get(1).split("\\?", 2)[0];
+    // Routes match repeated slashes, so //admin must not get past a filter that checks for /admin.
+    return REPEATED_SLASHES.matcher(head.line().get(1).split("\\?", 2)[0]).replaceAll("/");
   }
 
   @Override

@@ -7,10 +7,10 @@ import java.util.Objects;
 
 /** The context of a running slice, plus the state that its host needs to serve it. */
 public final class RunningSlice extends Clients implements SliceContext {
+  final SliceRoutes routes;
   private final Identity identity;
   private final Object configuration;
   private final TypedJson json;
-  private final SliceRoutes routes;
   private final Callee callee;
   private final MetricValues metrics = new MetricValues();
 

@@ -63,7 +63,7 @@ public final class SliceProcess {
     } catch (CallException failure) {
       throw new Refused("its routes were rejected by " + failure.getMessage());
     }
-    var server = new HttpServer(address, router, context.callee());
+    var server = new HttpServer(address, router, context);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(slice, context, server)));
     Threads.startPlatform("aether-reports", () -> report(context, router));
     server.run();

@@ -9,6 +9,7 @@ import dev.aether.slice.Response;
 import dev.aether.slice.Route;
 import dev.aether.slice.RouteFilter;
 import java.io.InputStream;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +90,26 @@ final class SliceRoutes implements HttpRouting {
     } catch (InterruptedException | ExecutionException failure) {
       return defaultErrorResponse(Threads.unwrap(failure), request);
     }
+  }
+
+  /**
+   * Runs the call for a URL that the blueprint maps to a method. The filters see the client's
+   * request, whose method, target and route are in the header {@code Aether-Route}.
+   */
+  Response handleMapped(HttpHead head, InputStream body, Route.Handler<Request> call) {
+    String header = head.header("aether-route");
+    List<String> line = header == null ? head.line() : List.of(header.split(" ", 3));
+    String[] segments = line.get(1).split("\\?", 2)[0].split("/", -1);
+    String path = header == null ? line.get(1) : line.get(2);
+    String[] names = path.split("/");
+    var params = new HashMap<String, String>();
+    for (int i = 0; i < names.length; i++) {
+      if (names[i].startsWith("{")) {
+        params.put(names[i].substring(1, names[i].length() - 1), segments[i]);
+      }
+    }
+    var route = new Route(line.get(0), path, null, null, null, call);
+    return handle(route, new HttpHead(line, head.headers()), params, body);
   }
 
   /** Runs a handler inside the given filters. The first filter is the outermost. */
