@@ -51,8 +51,11 @@ export class Users {
     if (name !== DEFAULT_SPACE && name !== space) {
       return `This token is for the blueprint '${space}': use that name as the username, or omit the username.`
     }
-    // Skip the blueprint check, so that instances of a deleted blueprint can finish their requests.
-    if (holder.kind === 'application') return { name: `instance of ${space}`, space }
+    if (holder.kind === 'application') {
+      // Instances of a deleted blueprint may finish their requests, until another one has its name.
+      const isRevoked = () => this.#blueprints.includes(space) && holder.isRevoked()
+      return { name: `instance of ${space}`, space, isRevoked }
+    }
     if (space !== DEFAULT_SPACE && !this.#blueprints.includes(space)) {
       const blueprintNames = this.#blueprints.join(', ')
       const hint = holder.kind === 'administrator' ? `; available: ${blueprintNames}` : ''

@@ -20,6 +20,8 @@ export const FEATURES = {
   tunnels: 14,
   /** The entry with a closed stage's modules. Ungated: older nodes never read it. */
   'stage-modules': 14,
+  /** The control keys `platform/generation/`. Generation 0 is ungated: it changes no credential. */
+  'blueprint-generations': 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

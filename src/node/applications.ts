@@ -95,6 +95,7 @@ export function createApplications(
     map: cluster.map,
     blobs: cluster.blobs,
     members: cluster.members,
+    isKnownByAll: cluster.isKnownByAll,
     network: cluster.network,
     jobs: cluster.jobs,
     audit: auditor,

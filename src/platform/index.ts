@@ -27,6 +27,7 @@ export { setMinVersion } from './services/min-version.ts'
 export { completeUpgrade, withNodeRolledBack, withNodeUpgraded } from './services/service-change.ts'
 export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { serviceSecretOf } from './services/service-view.ts'
+export { generationKey } from './state/generations.ts'
 export {
   BLUEPRINTS,
   CLIENT_KEYS,
@@ -34,6 +35,8 @@ export {
   DIRECTORIES,
   decodeBlueprintRecord,
   decodeRecord,
+  GENERATIONS,
+  type GenerationRecord,
   HOLD,
   INSTANCE_KEY,
   OLD_SECRETS,

@@ -9,7 +9,13 @@ import { Isolation } from './agent/os-users.process.ts'
 import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
 import type { StatusReports } from './agent/status-reports.driver.ts'
-import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/workloads.ts'
+import {
+  classPathListsIn,
+  digestsIn,
+  isApplicationId,
+  LEASE_MS,
+  leaseMsOf,
+} from './agent/workloads.ts'
 import type { LoadMeter } from './autoscaler/load-meter.ts'
 import type { PlatformOptions } from './platform-options.ts'
 import type { RouteTables } from './routes/route-tables.driver.ts'
@@ -72,6 +78,11 @@ export class LocalInstances {
     this.credentials = new InstanceCredentials({
       state,
       isKnown,
+      mayRun: (blueprint) =>
+        this.connection.isResuming ||
+        this.agent
+          .reports()
+          .some(({ id }) => isApplicationId(id) && id.startsWith(`${blueprint}.`)),
       hasSliceUsers: () => {
         if (!isolation.hasUsers) return false
         return this.connection.mayHaveInstances || taskConnection().mayHaveInstances

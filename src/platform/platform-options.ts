@@ -1,4 +1,5 @@
 import type { DistributedMap } from '../base/port.ts'
+import type { Feature } from '../cluster/index.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
 import type { ArtifactLocations, RecentFilesQuery } from '../slice/index.ts'
 import type { StatusReportsOptions } from './agent/status-reports.driver.ts'
@@ -10,6 +11,7 @@ import type { NodeTopic } from './state/peers.driver.ts'
 /** What the platform needs from the node. */
 export type PlatformOptions = ServiceOptions & {
   readonly members: StatusReportsOptions['members']
+  readonly isKnownByAll: (feature: Feature) => boolean
   readonly zone: string | undefined
   /** Whether `release` tokens may release code even if this node cannot isolate it. */
   readonly trustsReleaseTokens: boolean

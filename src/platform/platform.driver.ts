@@ -42,6 +42,7 @@ import type { Services } from './services/services.driver.ts'
 import { type NodeTopic, type PeerRequest, PlatformPeers } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
+import { waitForFeature } from './state/wait-for-feature.driver.ts'
 import { TaskParts } from './tasks/task-parts.driver.ts'
 import type { Tasks } from './tasks/tasks.driver.ts'
 
@@ -111,6 +112,7 @@ export class Platform {
     this.logs = new InstanceLogs({
       directory,
       peers,
+      startMsOf: (blueprint) => state.records.generations.get(blueprint)?.record.startedMs ?? 0,
       others: () => this.#otherUpNodes(),
       absent: () =>
         members
@@ -272,6 +274,8 @@ export class Platform {
       artifacts: sources.artifacts,
       directories: this.directories,
       maps: this.maps,
+      supportsGenerations: () =>
+        waitForFeature(() => this.#options.isKnownByAll('blueprint-generations')),
       deleteData: (blueprint) => services.dataDeletion.start(blueprint),
       newRequestId,
       report,

@@ -71,6 +71,17 @@ test.each([
   expect(answer).toContain(reason)
 })
 
+test('a connection ends when its token is revoked, or another blueprint takes the name', async () => {
+  const [admin, instance] = [place.client(), place.client()]
+  await admin.ask('auth', 'shop', 'of admin')
+  await instance.ask('auth', 'shop', 'of instance')
+  node.publish({ ...VIEW, blueprints: {}, tokens: [] })
+  expect(await admin.reply()).toBe('')
+  expect(await instance.ask('ping')).toBe('+PONG')
+  node.publish({ ...VIEW, blueprints: { shop: { tokenSha256: tokenOf('heir').sha256 } } })
+  expect(await instance.reply()).toBe('')
+})
+
 test('a login waits for the node when the view lacks its token', async () => {
   const client = place.client()
   expect(await client.ask('hello', '3', 'auth', 'shop', 'of fresh')).toMatch(/^%7/)

@@ -49,7 +49,7 @@ export async function listBlueprintRights(name: string, access: AccessControl): 
 
 /** Describes what outlives a blueprint and its data. */
 export function leftoverNotes(name: string, rights: Rights): string[] {
-  const logs = `the logs of ${name} remain until newer logs replace them, and a new blueprint of this name would show them: aether logs ${shellWord(name)}`
+  const logs = `the logs of ${name} remain until newer logs replace them: aether logs ${shellWord(name)}`
   if (!rights.ok) {
     return [logs, `any tokens, trust rules and grants for ${name} remain, but could not be listed`]
   }

@@ -4,6 +4,9 @@ import {
   CLIENT_KEYS,
   type ClientKeyRecord,
   decodeRecord,
+  GENERATIONS,
+  type GenerationRecord,
+  generationKey,
   INSTANCE_KEY,
   serviceSecretOf,
 } from '../../platform/index.ts'
@@ -24,7 +27,9 @@ export async function requireOutsideStore(
   const stored = await read(`${CLIENT_KEYS}files/${blueprint}`)
   const record = stored ? decodeRecord<ClientKeyRecord>(stored) : undefined
   const salts = [record?.salt, record?.previous?.salt]
-  const secrets = salts.map((salt) => serviceSecretOf(instanceKey, 'files', blueprint, salt))
+  const generation = decodeRecord<GenerationRecord>((await read(GENERATIONS + blueprint)) ?? '{}')
+  const key = generationKey(instanceKey, generation?.number ?? 0)
+  const secrets = salts.map((salt) => serviceSecretOf(key, 'files', blueprint, salt))
   if (!secrets.includes(secretAccessKey)) return
   throw new AetherError(
     'object-store-failed',

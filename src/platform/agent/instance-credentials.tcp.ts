@@ -1,14 +1,18 @@
 import type { Socket } from 'node:net'
 import { isSliceUser } from '../isolation/index.ts'
+import { credentialKeyOf } from '../state/generations.ts'
 import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { isInstanceToken, makeInstanceToken, verifyInstanceToken } from './instance-token.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
+import { isInstanceToken, isServiceOwner, verifyInstanceToken } from './instance-token.ts'
 import { cachedSocketOwner, findSocketOwner, type SocketOwner } from './socket-owner.disk.ts'
 
 type InstanceCredentialsOptions = {
   readonly state: PlatformState
   /** Reports whether this node has learned the cluster's instances since it started. */
   readonly isKnown: () => boolean
+  /** Reports whether this node may still run an instance of the blueprint. */
+  readonly mayRun: (blueprint: string) => boolean
   /** Reports whether instances may be running on this node as separate OS users. */
   readonly hasSliceUsers: () => boolean
 }
@@ -25,8 +29,21 @@ export class InstanceCredentials {
    * Returns the blueprint or service that owns an instance token, or undefined for any other token.
    */
   ownerOf(token: string): string | undefined {
-    const { key } = this.#options.state.records
-    return key === undefined ? undefined : verifyInstanceToken(Buffer.from(key, 'hex'), token)
+    const { records } = this.#options.state
+    if (records.key === undefined) return undefined
+    const owner = verifyInstanceToken(
+      (it) => Buffer.from(credentialKeyOf(it, records), 'hex'),
+      token,
+    )
+    return owner !== undefined && this.#isInUse(owner) ? owner : undefined
+  }
+
+  /** A deleted blueprint's token works only until its instances and tasks have shut down. */
+  #isInUse(owner: string): boolean {
+    const { blueprints, assignments, tasks } = this.#options.state.records
+    if (blueprints.has(owner) || isServiceOwner(owner) || assignments.has(owner)) return true
+    const hasTask = unfinishedTasks(tasks).some(({ blueprint }) => blueprint === owner)
+    return hasTask || this.#options.mayRun(owner)
   }
 
   /**
@@ -40,12 +57,6 @@ export class InstanceCredentials {
     return versionsIn(record).some(({ requires }) =>
       requires.some(({ service }) => services.get(service)?.record.isInside),
     )
-  }
-
-  /** Returns the token for the instances of a blueprint or service. */
-  tokenOf(owner: string): string {
-    const { key = '' } = this.#options.state.records
-    return makeInstanceToken(Buffer.from(key, 'hex'), owner)
   }
 
   /**

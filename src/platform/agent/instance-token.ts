@@ -17,9 +17,12 @@ export function isInstanceToken(token: string): boolean {
  * Verifies an instance token and returns its blueprint or service. Returns undefined for any other
  * token.
  */
-export function verifyInstanceToken(key: Uint8Array, token: string): string | undefined {
+export function verifyInstanceToken(
+  keyOf: (owner: string) => Uint8Array,
+  token: string,
+): string | undefined {
   const [, owner = '', mac = ''] = /^aether_run_([a-z0-9.-]+)_([0-9a-f]{64})$/.exec(token) ?? []
-  const expected = utf8(deriveSecret(key, owner))
+  const expected = utf8(deriveSecret(keyOf(owner), owner))
   const actual = utf8(mac)
   const isValid = actual.length === expected.length && timingSafeEqual(actual, expected)
   return isValid ? owner : undefined
@@ -31,6 +34,10 @@ export function verifyInstanceToken(key: Uint8Array, token: string): string | un
  */
 export function serviceOwner(service: string): string {
   return `service.${service}`
+}
+
+export function isServiceOwner(owner: string): boolean {
+  return owner.includes('.')
 }
 
 const PREFIX = 'aether_run_'

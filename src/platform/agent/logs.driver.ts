@@ -20,6 +20,8 @@ export type LogsOptions = {
   readonly others: () => readonly NodeId[]
   /** Returns the other members, which are not asked. */
   readonly absent: () => readonly NodeId[]
+  /** Returns when a blueprint took over its name. Earlier lines belong to a deleted blueprint. */
+  readonly startMsOf: (blueprint: string) => number
   readonly omitsServices?: boolean
 }
 
@@ -49,7 +51,7 @@ export class InstanceLogs {
     count: number,
     afterMs?: number,
   ): Promise<readonly InstanceLine[]> {
-    const { directory } = this.#options
+    const { directory, startMsOf } = this.#options
     const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - WRITE_DELAY_MS
     const logsByRunner = await Promise.all([directory, taskDirectory(directory)].map(listLogs))
     const logs = logsByRunner
@@ -60,7 +62,9 @@ export class InstanceLogs {
     // Read the logs sequentially: together they may not fit in memory.
     for (const { instance, path } of logs) {
       const log = await readLog(path, count)
-      const inRange = log.filter(({ timeMs }) => timeMs > (afterMs ?? 0) && timeMs < untilMs)
+      const [blueprint = ''] = instance.split('.')
+      const fromMs = Math.max(afterMs ?? 0, isApplicationId(instance) ? startMsOf(blueprint) : 0)
+      const inRange = log.filter(({ timeMs }) => timeMs > fromMs && timeMs < untilMs)
       const added = inRange.map((line) => ({ ...line, instance }))
       if (added.length > 0) lines = newest(sortByTime([...lines, ...added]), count)
     }

@@ -15,6 +15,7 @@ import { internalUrlVariable } from '../routes/internal-routes.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
 import { clientKeyOf, variablesFor } from '../services/service-view.ts'
+import { credentialKeyOf } from '../state/generations.ts'
 import { javaOf, versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isFinished } from '../state/task-record.ts'
@@ -81,7 +82,6 @@ export class Preparation {
     const { directory, url } = this.#options
     const { slice, blueprint, id, service } = workload
     const { records } = this.#options.state
-    const { key = '' } = records
     this.#createDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
@@ -105,6 +105,7 @@ export class Preparation {
         return err(this.#handleMissingDirectory(id, data))
       await makeDataDirectory(data, user)
     }
+    const key = credentialKeyOf(owner, records)
     const launch = await prepareLaunch({
       jar: jar.value,
       digest: slice.jar.digest,
@@ -154,7 +155,8 @@ export class Preparation {
    */
   #setUpApplication({ blueprint, slice }: Workload): Result<Setup, Refusal> {
     const { host, state } = this.#options
-    const { blueprints, services, clientKeys, key = '' } = state.records
+    const { blueprints, services, clientKeys } = state.records
+    const key = credentialKeyOf(blueprint, state.records)
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
     const version = versions.find(({ slices }) => slices.some(({ build }) => build === slice.build))

@@ -10,6 +10,7 @@ import type { SliceMaps } from '../calls/slice-maps.driver.ts'
 import type { DataDirectories } from '../data/data-directories.driver.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { type PlatformRefusal, unavailable } from '../refusal.ts'
+import { generationOf, putGeneration, wasDeleted } from '../state/generations.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
@@ -46,6 +47,8 @@ export type DeploymentsOptions = PreflightOptions &
      * Schedules the deletion of a blueprint's maps and files, for when its instances have stopped.
      */
     readonly deleteData: (blueprint: string) => void
+    /** Reports whether all nodes derive a blueprint's credentials from its generation. */
+    readonly supportsGenerations: () => Promise<boolean>
     readonly report: Report
   }
 
@@ -114,7 +117,11 @@ export class Deployments {
       ? await checkInheritance(blueprint.name, state.records, maps, inheritance)
       : ok([])
     if (!inherited.ok) return inherited
-    const checked = await this.#preflight.check(parsed, faults, author, { isDryRun, percent })
+    const isReuse = isNew && !inheritance.inherits && wasDeleted(blueprint.name, state.records)
+    const startsGeneration = isReuse && (await this.#options.supportsGenerations())
+    const generation = generationOf(blueprint.name, state.records) + (startsGeneration ? 1 : 0)
+    const checkOptions = { isDryRun, percent, generation }
+    const checked = await this.#preflight.check(parsed, faults, author, checkOptions)
     if (!checked.ok) return checked
     const { deployment, resolved, records, task } = checked.value
     const { slices } = deployment
@@ -137,7 +144,7 @@ export class Deployments {
       const { id } = planOf({ desired: admitted.value, canary }, submission)
       return ok({ ...deployment, ...plan, plan: id })
     }
-    const written = await this.#commit({ ...submission, plan: confirmed }, task)
+    const written = await this.#commit({ ...submission, plan: confirmed }, task, generation)
     if (!written.ok) {
       // Keep the jar references if the record may have been written.
       if (written.error.kind !== 'outcome-unknown') await release()
@@ -372,18 +379,22 @@ export class Deployments {
   async #commit(
     submission: Submission,
     task?: TaskRecord,
+    generation = 0,
   ): Promise<Result<Committed, PlatformRefusal>> {
     const { history, state, report } = this.#options
-    const { name } = submission.deployment
+    const { name, appliedMs } = submission.deployment
     const past = await history.versions(name)
     if (!past.ok) return err(unavailable(past.error.reason))
     const written = await this.#store.change(
       name,
       (found, records) => withSubmission(found, submission, { history: past.value, records }),
-      (_, after) => ({
-        operations: task && isAddedTo(after, submission) ? [putTask(task)] : [],
-        preconditions: [],
-      }),
+      (records, after) => {
+        const operations = task && isAddedTo(after, submission) ? [putTask(task)] : []
+        if (!records.blueprints.has(name) && generation > generationOf(name, records)) {
+          operations.push(putGeneration(name, generation, appliedMs))
+        }
+        return { operations, preconditions: [] }
+      },
     )
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord

@@ -7,6 +7,7 @@ import type { SliceMaps } from '../calls/slice-maps.driver.ts'
 import type { DataDirectories } from '../data/data-directories.driver.ts'
 import { type ControlChange, directoriesOf } from '../data/directories.ts'
 import { type PlatformRefusal, unavailable } from '../refusal.ts'
+import { rememberDeletion } from '../state/generations.ts'
 import {
   CLEANUPS,
   type CleanupRecord,
@@ -52,9 +53,10 @@ export function dataChange(
     key: prefix + name,
     value: encodeRecord(record),
   })
-  if (!withData) return { operations: [put(RETAINED, cleanup)], preconditions: [] }
+  const remembered = rememberDeletion(name, records)
+  if (!withData) return { operations: [...remembered, put(RETAINED, cleanup)], preconditions: [] }
   const deletion = directories.deletion(name, records)
-  const operations = [...deletion.operations]
+  const operations = [...remembered, ...deletion.operations]
   operations.push(
     leavesRights
       ? put(RETAINED, { services: [], isDataDeleted: true })

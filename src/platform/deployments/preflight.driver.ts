@@ -44,6 +44,12 @@ export type PreflightOptions = {
   readonly clusterSize?: (() => number) | undefined
 }
 
+type CheckOptions = {
+  readonly isDryRun: boolean
+  readonly percent: number | undefined
+  readonly generation: number
+}
+
 type Checked = {
   readonly deployment: Deployment
   readonly resolved: readonly ResolvedSlice[]
@@ -96,7 +102,7 @@ export class Preflight {
     { blueprint, lineOf }: ParsedBlueprint,
     fileFaults: readonly FaultAt[],
     { by, reader }: Author,
-    { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
+    { isDryRun, percent, generation }: CheckOptions,
   ): Promise<Result<Checked, PlatformRefusal>> {
     const { services, statusReports, state, jars, artifacts, clusterSize } = this.#options
     let requiredServices = await services.ensure(blueprint.requires, true)
@@ -114,6 +120,7 @@ export class Preflight {
       jars,
       secrets,
       clientKeys,
+      generation,
       running,
       services: descriptors,
       artifacts,

@@ -31,6 +31,7 @@ export type ResolutionContext = ClassPathParts & {
   readonly jars: JarFiles
   readonly secrets: Records['secrets']
   readonly clientKeys: Records['clientKeys']
+  readonly generation: number
   readonly running: readonly InstanceReport[]
   readonly javaContext: JavaContext
   /** The descriptors of the services that the blueprint requires, by name. */
@@ -50,7 +51,7 @@ export async function resolveSlice(
   slice: SliceSpec,
   resolution: ResolutionContext,
 ): Promise<Result<ResolvedSlice, Fault>> {
-  const { blueprint, kept, secrets, clientKeys, running, services } = resolution
+  const { blueprint, kept, secrets, clientKeys, generation, running, services } = resolution
   const path = ['slices', keyOf(slice)]
   const found = await kept.keep(slice.artifact)
   if (!found.ok) return err({ ...found.error, path })
@@ -65,6 +66,8 @@ export async function resolveSlice(
   const providers = [...services]
     .filter(([, { variables }]) => Object.keys(variables).length > 0)
     .map(([name]) => name + clientKeyOf(clientKeys, name, blueprint.name).salt)
+  // An instance of an earlier generation has the wrong token, so it must not count as this build.
+  if (generation > 0) providers.push(`generation ${generation}`)
   const jarsDigest = jar.digest + (dependencies?.fingerprint ?? '')
   const build = buildOf(slice, jarsDigest, secrets, providers)
   const secretVersions = currentVersions(slice, secrets)

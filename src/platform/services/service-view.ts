@@ -9,6 +9,7 @@ import {
 } from '../../slice/service/index.ts'
 import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import { builtInSettingsFor } from '../blueprint/index.ts'
+import { credentialKeyOf } from '../state/generations.ts'
 import {
   type BlueprintRecord,
   type ClientKeyRecord,
@@ -25,13 +26,14 @@ import { revisionsInUse, stableRevisionOf } from '../state/revisions.ts'
 export function clientsOf(
   service: string,
   { blueprintSettings }: ServiceDescriptor,
-  records: Pick<Records, 'blueprints' | 'assignments' | 'key' | 'clientKeys'>,
+  records: Pick<Records, 'blueprints' | 'assignments' | 'key' | 'clientKeys' | 'generations'>,
 ): ServiceView['blueprints'] {
-  const { blueprints, key = '', clientKeys } = records
+  const { blueprints, clientKeys } = records
   const isClient = ({ requires }: RevisionOutline) => requires.some((it) => it.service === service)
   const clients = [...blueprints].flatMap(([name, { record }]) => {
     if (!revisionsInUse(name, records).some(isClient)) return []
     const version = versionsIn(record).find(isClient) ?? record.desired
+    const key = credentialKeyOf(name, records)
     const { salt, previous } = clientKeyOf(clientKeys, service, name)
     const { token, secret } = credentialsOf(key, service, name, salt)
     const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
@@ -118,8 +120,8 @@ export function peerSecretOf(service: string, key = ''): string {
 }
 
 /**
- * Returns the secret with which a blueprint signs in to a service. `key` is the value of
- * `INSTANCE_KEY`.
+ * Returns the secret with which a blueprint signs in to a service. `key` is the blueprint's
+ * `credentialKeyOf`.
  */
 export function serviceSecretOf(
   key: string,

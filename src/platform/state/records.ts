@@ -7,6 +7,7 @@
  *     assignment/<name>                  a blueprint's instances and their nodes
  *     directories/<name>                 a blueprint's data directories, attached or not
  *     retained/<name>                    a deleted blueprint that left data or permissions
+ *     generation/<name>                  how often a deleted blueprint's name has been reused
  *     task/<id>                          a task that is unfinished or recent, with its result
  *     service/<name>                     a service's current and next version
  *     secret/<name>                      a secret for the variables or files of instances
@@ -330,6 +331,9 @@ export type CleanupRecord = {
   readonly isDataDeleted?: true
 }
 
+/** The latest blueprint of a name. It outlives the blueprint. See `generations.ts`. */
+export type GenerationRecord = { readonly number: number; readonly startedMs: number }
+
 /** A record read from the control state, with its key's revision. */
 export type Read<T> = { readonly record: T; readonly revision: Revision }
 
@@ -341,6 +345,7 @@ export type Records = {
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly directories: ReadonlyMap<string, Read<DirectoriesRecord>>
   readonly retained: ReadonlyMap<string, Read<CleanupRecord>>
+  readonly generations: ReadonlyMap<string, Read<GenerationRecord>>
   /** Keyed by task id. */
   readonly tasks: ReadonlyMap<string, Read<TaskRecord>>
   readonly services: ReadonlyMap<string, Read<ServiceRecord>>
@@ -368,6 +373,7 @@ export const APPROVALS = `${PLATFORM}approval/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const DIRECTORIES = `${PLATFORM}directories/`
 export const RETAINED = `${PLATFORM}retained/`
+export const GENERATIONS = `${PLATFORM}generation/`
 export const TASKS = `${PLATFORM}task/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`

@@ -71,7 +71,7 @@ test('an instance is not refused for good before its node knows the key of its t
   authenticator.setState({ tokens: TOKENS })
   let key: Uint8Array | undefined
   authenticator.useInstances({
-    ownerOf: (token) => key && verifyInstanceToken(key, token),
+    ownerOf: (token) => key && verifyInstanceToken(() => key, token),
     requiresRepository: () => false,
     mayOwnLater: (token) => key === undefined && isInstanceToken(token),
     isInstance: () => false,

@@ -1,8 +1,13 @@
-import { readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
+import { makeInstanceToken } from '../../../src/platform/agent/instance-token.ts'
+import { formatLogHead } from '../../../src/platform/runner/logs/log-line.ts'
+import { clientsOf } from '../../../src/platform/services/service-view.ts'
+import { decodeRecords } from '../../../src/platform/state/state.driver.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
@@ -193,6 +198,55 @@ test.each(['', '?data=true'])(
     expect((await apply(name)).status).toBe(202)
   },
 )
+
+test.each([
+  ['plain', '', false],
+  ['purged', '?data=true', false],
+  ['same', '?data=true', true],
+])('the name %s, deleted with "%s", passes on keys and logs: %s', async (name, query, inherits) => {
+  const readRecords = async () =>
+    decodeRecords((await ask('GET', '/api/v1/backup/control')).body.control)
+  const readCredentials = async () => {
+    const records = await readRecords()
+    const { record } = records.blueprints.get(name)
+    const desired = { ...record.desired, requires: [{ service: 'files' }] }
+    const blueprints = new Map([[name, { record: { desired } }]])
+    const client = clientsOf('files', { blueprintSettings: {} }, { ...records, blueprints })[name]
+    return [client.secret, client.tokenSha256, desired.slices[0].build]
+  }
+  const readLog = async () => {
+    const headers = { Authorization: `Bearer ${token}` }
+    return (await fetch(`${node.url}/api/v1/blueprints/${name}/log`, { headers })).text()
+  }
+  const writeLog = (number: number, text: string) => {
+    const log = join(directory, 'instances', `${name}.web.1`, 'log')
+    mkdirSync(log, { recursive: true })
+    writeFileSync(join(log, `${number}.log`), `${formatLogHead(Date.now(), 'stdout')}${text}\n`)
+  }
+  await apply(name)
+  const before = await readCredentials()
+  const oldToken = makeInstanceToken(Buffer.from((await readRecords()).key, 'hex'), name)
+  const tryOldToken = async () => (await ask('GET', '/api/v1/maps/m', undefined, oldToken)).status
+  expect(await tryOldToken()).toBe(200)
+  writeLog(1, 'of the first')
+
+  await ask('DELETE', `/api/v1/blueprints/${name}${query}`)
+  await expect.poll(tryOldToken).toBe(401)
+  expect(await readLog()).toContain('of the first')
+
+  const file = `[blueprint]\nname = "${name}"\n[slices]\n"g:web:1" = 0`
+  const applyAgain = async () =>
+    (await ask('POST', `/api/v1/blueprints?inherit=${inherits}`, file)).status
+  await expect.poll(applyAgain).toBe(202)
+  const after = await readCredentials()
+  expect(after.map((it, index) => it === before[index])).toEqual([inherits, inherits, inherits])
+  expect(await tryOldToken()).toBe(inherits ? 200 : 401)
+  writeLog(2, 'of the second')
+  const log = await readLog()
+  expect([log.includes('of the first'), log.includes('of the second')]).toEqual([inherits, true])
+  await applyAgain()
+  expect(await readCredentials()).toEqual(after)
+})
 
 test('following a log ends when the token expires', async () => {
   await apply('followed')

@@ -30,7 +30,7 @@ function node(id: string) {
       : undefined,
   )
   const others = () => [...up].filter((other) => other !== id) as NodeId[]
-  const logs = new InstanceLogs({ directory, peers, others, absent: () => [] })
+  const logs = new InstanceLogs({ directory, peers, others, absent: () => [], startMsOf: () => 0 })
   const write = (
     instance: string,
     text: string,

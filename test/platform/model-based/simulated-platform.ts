@@ -263,6 +263,7 @@ export class SimulatedPlatform {
         ensure: async (all) => ok(new Map(all.map((it) => [it.service, DESCRIPTORS[it.service]]))),
       },
       audit: { record: async () => {} },
+      supportsGenerations: async () => true,
       report: (_level, message) => this.#violations.push(message),
     })
     return this.#finish(change(deployments).finally(planned.resolve))

@@ -59,6 +59,7 @@ export async function twoTeams() {
       statusReports: NO_REPORTS,
       services: { ensure: async () => ok(new Map()), cleanupFor() {} },
       audit: { record() {} },
+      supportsGenerations: async () => true,
     })
     let file: Buffer
     return {

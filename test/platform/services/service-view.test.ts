@@ -15,6 +15,7 @@ function settingsAt(state, desired) {
     blueprints: new Map([['shop', { record: { state, desired, good } }]]),
     assignments: new Map(),
     clientKeys: new Map(),
+    generations: new Map(),
     key: 'ab'.repeat(32),
   }
   return clientsOf('messaging', bundledDescriptor('messaging'), records).shop.settings

@@ -219,5 +219,5 @@ function defineInfra(program: Command, run: Run): void {
 
 const INHERIT = [
   '--inherit',
-  'take over the data and permissions that a deleted blueprint of this name has left',
+  'take over the data, permissions, keys and logs of a deleted blueprint of this name',
 ] as const
