@@ -58,10 +58,12 @@ export class InstanceLogs {
       .flat()
       .filter((log) => this.#isVisible(log))
       .filter(({ instance: id }) => id === owner || id.startsWith(`${owner}.`))
+    // The last `count` lines may all be held back.
+    const readCount = afterMs === undefined ? count : Math.max(count, LINES_PER_POLL_MAX)
     let lines: readonly InstanceLine[] = []
     // Read the logs sequentially: together they may not fit in memory.
     for (const { instance, path } of logs) {
-      const log = await readLog(path, count)
+      const log = await readLog(path, readCount)
       const [blueprint = ''] = instance.split('.')
       const fromMs = Math.max(afterMs ?? 0, isApplicationId(instance) ? startMsOf(blueprint) : 0)
       const inRange = log.filter(({ timeMs }) => timeMs > fromMs && timeMs < untilMs)

@@ -72,6 +72,12 @@ test('follows with each line once, whichever nodes come and go', async () => {
   await followed
 })
 
+test('following starts at the last line that is not held back', async () => {
+  n1.write('busy.web.1', 'settled', 1_000)
+  n1.write('busy.web.1', 'held back', Date.now() + 3_600_000)
+  expect(await n1.logs.readLocal('busy', 1, 0)).toMatchObject([{ text: 'settled' }])
+})
+
 test('gives none of the lines that there are when none is wanted', async () => {
   n2.write('quiet.web.1', 'before', 1_000)
   expect(await n1.logs.last('quiet', 0)).toEqual([])
