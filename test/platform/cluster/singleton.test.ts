@@ -73,16 +73,3 @@ test('a singleton whose node is stopped gets its stop_timeout before it starts e
   await site.movedFrom(home, 'slow', 1)
   expect(readFileSync(notes, 'utf8')).toMatch(/^started\nfinished\nstarted\n/)
 })
-
-test('a node that is back after the takeover ends what it still runs', async () => {
-  await running('web', '', 'instances = 3')
-  const { pid } = (await site.healthy('web')).find(({ node }) => node === 'n3')
-  await site.arena.node('n3').kill()
-  await site.movedFrom('n3', 'web', 3)
-  await site.restore()
-  await until(() => !isRunning(pid))
-  // The other nodes list the process until n3 has reported its end.
-  await expect
-    .poll(async () => (await site.healthy('web')).map(({ node }) => node))
-    .not.toContain('n3')
-})

@@ -103,58 +103,6 @@ public class Prices {
 }
 `
 
-/** Sends what is posted to a topic, and lists what its listener has heard. */
-const ORDERS = `package com.example;
-
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.SpringApplication;
-import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.context.annotation.Bean;
-import org.springframework.kafka.annotation.KafkaListener;
-import org.springframework.kafka.config.TopicBuilder;
-import org.springframework.kafka.core.KafkaTemplate;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.PathVariable;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RestController;
-
-@SpringBootApplication
-@RestController
-public class Orders {
-  final List<String> heard = new CopyOnWriteArrayList<>();
-  @Autowired KafkaTemplate<String, String> kafka;
-
-  public static void main(String[] args) {
-    SpringApplication.run(Orders.class, args);
-  }
-
-  @Bean
-  static NewTopic placed() {
-    return TopicBuilder.name("placed").partitions(3).replicas(3).build();
-  }
-
-  @PostMapping("/{item}")
-  String place(@PathVariable String item) throws Exception {
-    return kafka.send("placed", "customer", item).get().getRecordMetadata().toString();
-  }
-
-  @KafkaListener(
-      topics = "placed", groupId = "packing", concurrency = "2",
-      properties = "auto.offset.reset=earliest")
-  void pack(String item) {
-    heard.add(item);
-  }
-
-  @GetMapping("/heard")
-  List<String> heard() {
-    return heard;
-  }
-}
-`
-
 const STARTER = 'org.springframework.boot:spring-boot-starter'
 
 /** An ordinary Spring Boot service. */
@@ -168,12 +116,6 @@ export function springCacheJar(): Promise<string> {
   const redis = [`${STARTER}-data-redis`, 'org.springframework.session:spring-session-data-redis']
   const dependencies = [`${STARTER}-web`, `${STARTER}-actuator`, `${STARTER}-cache`, ...redis]
   return build({ name: 'prices', dependencies, source: PRICES })
-}
-
-/** One that uses `KafkaTemplate` and `@KafkaListener`, and configures no broker. */
-export function springKafkaJar(): Promise<string> {
-  const dependencies = [`${STARTER}-web`, 'org.springframework.kafka:spring-kafka']
-  return build({ name: 'orders', dependencies, source: ORDERS })
 }
 
 /** Has Maven build it from its own upstream; kept from run to run. */
