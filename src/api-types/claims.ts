@@ -2,6 +2,9 @@
 import * as z from 'zod/mini'
 import { adminSpec, type Immutable } from '../slice/index.ts'
 
+/** The groupId under which `aether run` stores jars. Its claim hides no library. */
+export const RUN_GROUP = 'run'
+
 /** A groupId, `group:artifact` or `organisation.*`, limited to the 1,024 bytes of a path. */
 const Target = z.string().check(z.minLength(1), z.maxLength(1_024))
 

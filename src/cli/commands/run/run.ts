@@ -1,5 +1,6 @@
 import { basename } from 'node:path'
 import { stringify } from 'smol-toml'
+import { RUN_GROUP } from '../../../api-types/claims.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
@@ -59,7 +60,7 @@ export async function run(
   const confirmed = flags.replace ? ok(undefined) : await confirmReplacement(name, session)
   if (!confirmed.ok) return confirmed
   if (isFile) {
-    const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
+    const coordinates = { group: RUN_GROUP, artifact: name, version: VERSION, classifier: '' }
     const stored = await deploy(jarOrCoordinates, coordinates, {
       ...session,
       repository: 'snapshots',
@@ -111,8 +112,8 @@ function programOf(
       return err(badUsage(`${jarOrCoordinates} has no usable name`, 'Choose one with --name.'))
     const artifact =
       extension === 'jar'
-        ? `${GROUP}:${name}:${VERSION}`
-        : `${GROUP}:${name}:${extension}:${VERSION}`
+        ? `${RUN_GROUP}:${name}:${VERSION}`
+        : `${RUN_GROUP}:${name}:${extension}:${VERSION}`
     return ok({ name, artifact, slice: name, isFile: true })
   }
   const slice = sliceNameOf(parseSliceArtifact(jarOrCoordinates)?.artifactId ?? '')
@@ -148,8 +149,7 @@ async function nameWithoutClassifier(file: string, session: Session): Promise<st
 /** Pattern for a file name stem such as `shop-1.0-all`. It captures the part before the version. */
 const STEM_WITH_CLASSIFIER = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i
 
-/** The groupId and version under which `aether run` stores jars. */
-const GROUP = 'run'
+/** The version under which `aether run` stores jars. */
 const VERSION = '1-SNAPSHOT'
 
 /** The version at the end of a file name. `My_Shop-1.0.jar` gets the name `my-shop`. */

@@ -1,5 +1,6 @@
 /** Says which claims Central has to be asked about. Claims are given narrowest first. */
 
+import { RUN_GROUP } from '../../../api-types/claims.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { isSameOrganisation } from '../../model/organisation.ts'
 import { isClaimed } from './claim-store.ts'
@@ -30,9 +31,10 @@ export function stands({ target, entry }: FoundClaim): boolean {
   return entry.check === 'absent' || isDecided || isAethers(target)
 }
 
-/** Reports whether the target names the services or the library that come with Aether. */
+/** Reports whether the target names Aether's services, its library, or a jar of `aether run`. */
 export function isAethers(target: ClaimTarget): boolean {
-  return isSameOrganisation(groupIdOf(target), SERVICE_GROUP)
+  const groupId = groupIdOf(target)
+  return groupId === RUN_GROUP || isSameOrganisation(groupId, SERVICE_GROUP)
 }
 
 function widestUnpublished(found: readonly FoundClaim[]): FoundClaim | undefined {

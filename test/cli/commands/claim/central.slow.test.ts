@@ -90,3 +90,9 @@ test('without listings, aether deploy prints the command that opens the library'
   await node.json('claim', 'share', target, '--with', upstream)
   expect(await node.get(jar)).toBe('com.vendor.sdk:kit:2')
 })
+
+test('without listings, nobody is advised to share the groupId of aether run', async () => {
+  expect(await upload('run')).toMatchObject({ exitCode: 0, stderr: '' })
+  const { findings } = JSON.parse((await node.run(['doctor', '--json'])).stdout)
+  expect(findings.filter(({ check }) => check === 'claims')).toMatchObject([{ status: 'ok' }])
+})
