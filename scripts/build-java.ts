@@ -119,8 +119,9 @@ const COMMON_FLAGS = [
  */
 const JAVAC_FLAGS = ['-g', '-parameters', '-XDstringConcat=inline']
 
+/** Flags for javadoc. Its fonts would add 4 MB to each installation. */
 const JAVADOC_FLAGS = [
-  ...['-quiet', '-notimestamp', '-Xdoclint:all,-missing', '-sourcepath', '.'],
+  ...['-quiet', '-notimestamp', '--no-fonts', '-Xdoclint:all,-missing', '-sourcepath', '.'],
   ...['dev.aether.slice', 'dev.aether.slice.test'],
 ]
 
