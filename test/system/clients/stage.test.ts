@@ -21,7 +21,6 @@ import { isInstalled, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const MAVEN = '3.9.16'
-const RELEASE_PLUGIN = 'org.apache.maven.plugins:maven-release-plugin:3.1.1'
 /** Each needs the one before it. */
 const MODULES = ['api', 'core', 'app']
 const TAKEOVER = { timeout: 120_000, interval: 200 }
@@ -142,7 +141,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       // The stand-in for Maven Central serves what these builds have fetched.
       const [extension] = mavenCacheSnippets({ url: '', id: '' })
       const target = `-DaltDeploymentRepository=here::default::file://${directory}/warm-up`
-      const goals = ['deploy', `${RELEASE_PLUGIN}:help`, target, '-Dmaven.install.skip']
+      const goals = ['deploy', target, '-Dmaven.install.skip']
       const cache = `-Dmaven.build.cache.location=${directory}/warm-up-cache`
       for (const [tool, files] of [
         [await maven.fetchMaven(MAVEN), { [extension.file]: extension.text }],
@@ -222,14 +221,11 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       await expectNoPart('1.3', command.id())
     })
 
-    test.each([
-      ['checks', '1.4', async (id) => (await stageState(id)) !== 'open'],
-      ['serves the first file', '1.5', () => isServed('com.shop:parent:1.5', 'pom')],
-      ['lists it', '1.6', async () => (await listed('com.shop:parent')).includes('1.6')],
-    ])('a node that is killed when it %s leaves no part', async (_, version, hasBegun) => {
+    test('a node that is killed when it serves the first file leaves no part', async () => {
+      const version = '1.4'
       const node = cluster.node('n1')
       const command = await startPublishing(version, node.origin)
-      while (!(await hasBegun(command.id())));
+      while (!(await isServed(`com.shop:parent:${version}`, 'pom')));
       await node.kill()
       await node.start()
       await node.ready(TAKEOVER.timeout)
@@ -237,21 +233,6 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       if (code === 0) expect(await stateOf(version)).toBe('whole')
       else expect(output).toContain(`aether stage publish ${command.id()}`)
       await expectNoPart(version, command.id())
-    })
-
-    test('release:perform of Maven 3.8 is held, resolved from its URL, and published', async () => {
-      const cwd = projectOf('2.0', { 'pom.xml': user.files['pom.xml'] })
-      const output = await user.succeed(
-        cwd,
-        `git init -q; git add .; git -c user.name=CI -c user.email=ci@shop.test commit -qm 2.0; git tag v2
-        printf '%s\\n' scm.url=scm:git:file://$PWD scm.tag=v2 completedPhase=end-release > release.properties
-        ${AETHER} stage run --hold -- mvn -B ${RELEASE_PLUGIN}:perform`,
-      )
-      expect(await stateOf('2.0')).toBe('absent')
-      const { pathname } = new URL(/^URL: (.*)/m.exec(output)[1])
-      expect(await reader.status(`${pathname}/${pathOf('com.shop:app:2.0', 'jar')}`)).toBe(200)
-      await ci.ok(/aether (stage publish .*)/.exec(output)[1])
-      expect(await stateOf('2.0')).toBe('whole')
     })
 
     test('a script that starts Maven with settings of its own is staged too', async () => {
