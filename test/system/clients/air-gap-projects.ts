@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
 import { run } from './maven.ts'
 import { GREETING, pomOf } from './spring.ts'
 
@@ -45,7 +45,7 @@ export const GRADLE_PROJECT = {
   files: {
     'settings.gradle': `pluginManagement { repositories { mavenCentral() } }
       rootProject.name = 'app'`,
-    'gradle.properties': `org.gradle.jvmargs=${GRADLE_OPTS}`,
+    'gradle.properties': `org.gradle.jvmargs=${JVM_OPTS}`,
     'build.gradle': `plugins { id 'application' }
       repositories { mavenCentral() }
       application { mainClass = 'App' }

@@ -14,13 +14,13 @@ import {
   GRADLE_PROJECT,
   MAVEN_PROJECT,
 } from './air-gap-projects.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
 import { run } from './maven.ts'
 
 const missing = missingForMachines(['mvn', 'gradle-current'])
 if (missing !== undefined) console.log(`skipped the air gap: ${missing}`)
 
-const JVM_OPTIONS = { GRADLE_OPTS, MAVEN_OPTS: GRADLE_OPTS }
+const JVM_OPTIONS = { GRADLE_OPTS, MAVEN_OPTS: JVM_OPTS }
 
 test.skipIf(missing !== undefined).each([
   ['Maven', MAVEN_PROJECT],
@@ -95,7 +95,7 @@ async function startInside(project) {
     AETHER_TOKEN: server.token,
     GRADLE_OPTS,
     GRADLE_USER_HOME: home,
-    MAVEN_OPTS: `${GRADLE_OPTS} -Duser.home=${home}`,
+    MAVEN_OPTS: `${JVM_OPTS} -Duser.home=${home}`,
   }
   const directory = createProject(project)
   const exec = (...words) => machine.run(['env', '-C', directory, ...words], { asRoot: true, env })

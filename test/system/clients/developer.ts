@@ -2,7 +2,7 @@ import { appendFileSync, mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { Actor } from '../../node/access/fixture.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { JVM_OPTS } from './gradle.ts'
 import { type Run, run } from './maven.ts'
 
 /** Whatever a build would send to another machine fails on this one. */
@@ -39,12 +39,12 @@ export class Developer {
 
   get env(): Record<string, string> {
     const { home, token = '', env } = this.actor
-    const java = `${GRADLE_OPTS} ${NO_WAY_OUT} -Duser.home=${home}`
+    const java = `${JVM_OPTS} ${NO_WAY_OUT} -Duser.home=${home}`
     return {
       ...env,
       AETHER_TOKEN: this.#isTokenStored ? '' : token,
       MAVEN_OPTS: java,
-      GRADLE_OPTS: `${java} "-Dorg.gradle.jvmargs=${GRADLE_OPTS} -Xmx512m"`,
+      GRADLE_OPTS: `${java} "-Dorg.gradle.jvmargs=${JVM_OPTS}"`,
       SBT_OPTS: `${java} -Xmx768m`,
       GRADLE_USER_HOME: join(home, '.gradle'),
       XDG_CACHE_HOME: join(home, '.cache'),

@@ -4,7 +4,10 @@ import { expect } from 'vitest'
 import { type Maven, type Run, run } from './maven.ts'
 
 /** A JVM that lives for seconds is faster without the optimising compiler. */
-export const GRADLE_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m'
+export const JVM_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m'
+
+/** Even with `--no-daemon` a build runs in a second JVM, which has its own options. */
+export const GRADLE_OPTS = `${JVM_OPTS} "-Dorg.gradle.jvmargs=${JVM_OPTS}"`
 
 /** Runs a task with the Gradle of this machine, which keeps what it resolves in `home`. */
 export function gradle(

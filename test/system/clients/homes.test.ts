@@ -10,7 +10,7 @@ import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { JVM_OPTS } from './gradle.ts'
 import {
   type Company,
   deployingTo,
@@ -78,7 +78,7 @@ class Laptop {
       HOME: this.home,
       PATH: [join(this.home, 'maven/bin'), this.#bin].join(delimiter),
       AETHER_SERVER: admin.url,
-      JAVA_TOOL_OPTIONS: `${GRADLE_OPTS} -Duser.home=${this.home} -Djdk.net.hosts.file=${HOSTS}`,
+      JAVA_TOOL_OPTIONS: `${JVM_OPTS} -Duser.home=${this.home} -Djdk.net.hosts.file=${HOSTS}`,
       GRADLE_USER_HOME: join(this.home, '.gradle'),
     }
   }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS, gradle } from './gradle.ts'
+import { gradle, JVM_OPTS } from './gradle.ts'
 import {
   dependency,
   GROUP,
@@ -170,7 +170,7 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
   const env = {
     HOME,
     XDG_CACHE_HOME: `${HOME}/.cache`,
-    SBT_OPTS: `${GRADLE_OPTS} -Xmx768m -Duser.home=${HOME}`,
+    SBT_OPTS: `${JVM_OPTS} -Xmx768m -Duser.home=${HOME}`,
   }
 
   test.each(['Maven', 'Ivy'])(

@@ -8,7 +8,7 @@ import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { Developer } from './developer.ts'
-import { GRADLE_OPTS, tinyDistribution } from './gradle.ts'
+import { JVM_OPTS, tinyDistribution } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
 import { deploySplitSnapshot } from './split-snapshot.ts'
 
@@ -138,7 +138,7 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
   beforeAll(async () => {
     const fetched = () => globSync(join(CACHE, '.cache/coursier/v1/https/*/maven2'))[0]
     if (globSync(join(CACHE, 'complete')).length === 0) {
-      const env = { HOME: CACHE, SBT_OPTS: `${GRADLE_OPTS} -Xmx768m -Duser.home=${CACHE}` }
+      const env = { HOME: CACHE, SBT_OPTS: `${JVM_OPTS} -Xmx768m -Duser.home=${CACHE}` }
       const options = {
         cwd: maven.project(BUILD),
         env: { ...env, XDG_CACHE_HOME: `${CACHE}/.cache` },

@@ -11,7 +11,7 @@ import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { JVM_OPTS } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, TESTED_MAVENS } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
@@ -45,7 +45,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
         <server><id>header</id><configuration><httpHeaders>${header}</httpHeaders></configuration></server>
       </servers></settings>`,
     )
-    const options = `${GRADLE_OPTS} ${NO_PREFIX_FILES} -Duser.home=$HOME`
+    const options = `${JVM_OPTS} ${NO_PREFIX_FILES} -Duser.home=$HOME`
     writeFileSync(join(ci.home, '.mavenrc'), `MAVEN_OPTS="${options}"`)
   })
   afterAll(() => company?.server.stop())

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { GRADLE_OPTS } from '../clients/gradle.ts'
+import { GRADLE_OPTS, JVM_OPTS } from '../clients/gradle.ts'
 import { GROUP, GROUP_PATH, type Maven, PLUGIN_CACHE, type Run } from '../clients/maven.ts'
 import { PUBLIC_URL, type TestBed, until } from './bed.ts'
 
@@ -132,7 +132,7 @@ export class Builds {
   }
 
   get #javaOptions(): string {
-    return `${GRADLE_OPTS} -Djavax.net.ssl.trustStore=${this.#bed.client.directory}/trust.jks`
+    return `${JVM_OPTS} -Djavax.net.ssl.trustStore=${this.#bed.client.directory}/trust.jks`
   }
 
   get #gradleRepository(): string {
