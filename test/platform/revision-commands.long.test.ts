@@ -101,12 +101,9 @@ test('a rollback to a blocked version needs --allow-blocked', async () => {
   await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
   const refusal = await errorOf('blueprint rollback risky')
   expect(refusal).toMatch(/store .*blocked.*leaks passwords/)
-  const { stdout, stderr } = await node.ok(
-    /aether (blueprint rollback .*)/.exec(refusal)[1],
-    '--json',
-  )
+  const { stderr } = await node.ok(/aether (blueprint rollback .*)/.exec(refusal)[1])
   expect(stderr).toMatch(/note: store .*blocked.*leaks passwords/)
-  expect(JSON.parse(stdout).state).toBe('healthy')
+  expect(await node.json('blueprint status risky')).toMatchObject({ state: 'healthy' })
 })
 
 test('run replaces its own blueprint, and one from a file only with --replace', async () => {
