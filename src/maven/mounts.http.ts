@@ -12,6 +12,7 @@ import { chain } from './http/middleware.ts'
 import { recordDownloads } from './http/mirror-recorder.http.ts'
 import { OLD_PREFIXES, oldUrlHandler } from './http/old-urls.http.ts'
 import { refuse } from './http/problem.http.ts'
+import { refuseDuringRestore } from './http/restore-gate.http.ts'
 import { serveStages } from './http/stage.http.ts'
 import type { Refusal } from './model/refusal.ts'
 import type { ArtifactCatalog } from './search/feature.driver.ts'
@@ -78,11 +79,12 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
   })
   const jarContents = readOnly((exchange) => contents.handle(exchange))
   const badge = readOnly((exchange) => sendBadge(core, exchange))
-  context.http.mount('/javadoc/', jarContents)
-  context.http.mount('/sources/', jarContents)
-  context.http.mount('/badge/', badge)
-  context.http.mount('/repository/', repository)
-  for (const prefix of OLD_PREFIXES) context.http.mount(prefix, nexusUrls)
+  const gated = refuseDuringRestore(context.hosting)
+  context.http.mount('/javadoc/', gated(jarContents))
+  context.http.mount('/sources/', gated(jarContents))
+  context.http.mount('/badge/', gated(badge))
+  context.http.mount('/repository/', gated(repository))
+  for (const prefix of OLD_PREFIXES) context.http.mount(prefix, gated(nexusUrls))
 }
 
 /** Creates a handler that accepts only GET and HEAD, and sends the error that `respond` returns. */

@@ -59,6 +59,23 @@ test('--skip-damaged restores all that is readable, and names the rest', async (
   expect(await next.digest(jarPath('lost'))).toBe(sha256(lost))
 })
 
+test('an unfinished restore answers builds with 503, and accepts no upload', async () => {
+  const node = await startNode()
+  const backup = `backup=20260101T000000000Z-${'0'.repeat(12)}`
+  expect((await node.send('PUT', `/api/v1/backup/restore?${backup}`)).ok).toBe(true)
+  for (const [method, path, body] of [
+    ['GET', jarPath('app')],
+    ['GET', '/repository/public/com/acme/app/maven-metadata.xml'],
+    ['GET', '/repository/not-restored-yet/com/acme/app/1/app-1.jar'],
+    ['GET', '/nexus/content/groups/public/com/acme/app/1/app-1.jar'],
+    ['PUT', jarPath('app'), 'bytes that the restore would replace'],
+  ]) {
+    expect((await node.send(method, path, body)).status, path).toBe(503)
+  }
+  await node.send('PUT', `/api/v1/backup/restore/control?${backup}`, '{"control":[]}')
+  expect(await node.digest(jarPath('app'))).toBe(404)
+})
+
 test('a replacement with first accounts and an empty backup recovers the real backup', async () => {
   const old = await startNode()
   const next = await startNode()
