@@ -202,10 +202,10 @@ async function openOnStorage(
   const { chunks } = storage
   const { directory, peering, report } = options
   const { self } = namesOf(peering)
-  const externalStore = await openExternalStore(storage, disk, options)
   const keyring = new Keyring(options.encryptionKeys)
   const member = await openMember(storage, disk, keyring, options)
   try {
+    const externalStore = await openExternalStore(storage, disk, member, options)
     const isAlone = peering === undefined
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
@@ -331,7 +331,8 @@ function watchReplicas(
 async function openExternalStore(
   { space }: Storage,
   disk: Disk,
-  { directory, objectStorage, peering }: ClusterOptions,
+  { consensus: { incarnation } }: ClusterMember,
+  { directory, objectStorage }: ClusterOptions,
 ): Promise<ExternalStore | undefined> {
   if (objectStorage === undefined) return undefined
   const { store, cacheBytesMax: bytesMax, isMovingBack, requireOutside } = objectStorage
@@ -341,9 +342,10 @@ async function openExternalStore(
     space,
     bytesMax,
   })
-  const { ino } = await stat(directory, { bigint: true })
-  const directoryId = peering === undefined ? `${ino}` : undefined
-  return { store, cache, isMovingBack, requireOutside, directoryId }
+  const inodeOf = async (path: string) => (await stat(path, { bigint: true })).ino
+  // The directory's own inode is not enough, because it is the same at the root of every volume.
+  const inodes = `${await inodeOf(directory)}/${await inodeOf(`${directory}/chunks`)}`
+  return { store, cache, isMovingBack, requireOutside, dataDirectory: { incarnation, inodes } }
 }
 
 function openMember(

@@ -10,6 +10,7 @@ import {
   REFERENCE_SPACE,
   referencedChunks,
 } from './blob/index.ts'
+import { LEASES_KEY } from './blob/offload/deletion-lease.driver.ts'
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
@@ -108,8 +109,10 @@ async function beginRecovery(storage: Storage, options: RecoveryOptions): Promis
   })
   const newDirectoryOptions = { ...directoryOptions, address, cluster: options.newName ?? cluster }
   // The survivor may have chunks whose references it is missing. Dropping `INDEXED_KEY` makes it
-  // write the references again before any sweep.
-  if (isConfirmed) await beginRefounding(newDirectoryOptions, old, table, [INDEXED_KEY])
+  // write the references again before any sweep. The lease on the object store stays with the old
+  // members, which may still need objects that the survivor does not know.
+  const removedKeys = [INDEXED_KEY, LEASES_KEY]
+  if (isConfirmed) await beginRefounding(newDirectoryOptions, old, table, removedKeys)
   return isConfirmed
 }
 

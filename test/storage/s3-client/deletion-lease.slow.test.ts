@@ -2,7 +2,10 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { ChunkObjects } from '../../../src/cluster/blob/offload/chunk-objects.driver.ts'
-import { DeletionLease } from '../../../src/cluster/blob/offload/deletion-lease.driver.ts'
+import {
+  DeletionLease,
+  LEASES_KEY,
+} from '../../../src/cluster/blob/offload/deletion-lease.driver.ts'
 import { openS3 } from '../../../src/storage/s3-client/s3.http.ts'
 import { startProvider } from './provider.ts'
 
@@ -18,7 +21,7 @@ beforeEach(async () => {
 afterEach(() => vi.useRealTimers())
 
 /** A process on `state`, the control state of a data directory. */
-async function start(state = new Map(), directoryId?: string) {
+async function start(state = new Map(), incarnation = 'a', inodes = '2/12') {
   const control = {
     get: async (key) => ok(state.get(key)),
     async write([{ key, value }], { preconditions: [{ revision }] }) {
@@ -30,7 +33,8 @@ async function start(state = new Map(), directoryId?: string) {
   const store = await openS3({ bucket: 'bucket', prefix: '' })
   onTestFinished(() => store.close())
   const objects = new ChunkObjects({ store, control, requireOutside: async () => {} })
-  const options = { store, objects, control, directoryId, checkMs: MINUTE, report() {} }
+  const dataDirectory = { incarnation, inodes }
+  const options = { store, objects, control, dataDirectory, checkMs: MINUTE, report() {} }
   return Object.assign(new DeletionLease(options), { state })
 }
 
@@ -47,14 +51,15 @@ async function everHeld(minutes: number, ...leases: DeletionLease[]): Promise<bo
 
 test('the members of a cluster share a lease, also after restarts and renewals', async () => {
   const first = await start()
-  const members = [first, await start(first.state), await start(first.state)]
+  const members = [first, await start(first.state, 'b', '2/13'), await start(first.state, 'c')]
   expect(await everHeld(13, ...members)).toEqual([true, true, true])
   const before = [...provider.objects.keys()]
   vi.advanceTimersByTime(60 * MINUTE)
   expect(await everHeld(1, first)).toEqual([true])
   expect([...provider.objects.keys()]).toHaveLength(1)
   expect([...provider.objects.keys()]).not.toEqual(before)
-  expect(await everHeld(12, await start(first.state))).toEqual([true])
+  const [restarted, replaced] = [await start(first.state), await start(first.state, 'd', '2/14')]
+  expect(await everHeld(12, restarted, replaced)).toEqual([true, true])
 })
 
 test('a copy and its running original stop each other, until the lease of the copy is removed', async () => {
@@ -91,10 +96,40 @@ test('an older copy deletes nothing while the original is stopped, for 30 days',
   expect(await everHeld(12, copy)).toEqual([true])
 })
 
-test('so does the copy of a single node that has not run since', async () => {
-  const original = await start(new Map(), 'inode 1')
+test.each([[['a']], [['a', 'b', 'c']]])(
+  'so does a copy of the nodes %j, which have not run since',
+  async (disks) => {
+    const state = new Map()
+    for (const disk of disks) await (await start(state, disk)).check()
+    const copied = new Map(state)
+    const copies = await Promise.all(disks.map((disk) => start(copied, disk, '2/99')))
+    expect(await everHeld(12, ...copies)).not.toContain(true)
+  },
+)
+
+/** Rewrites the record of the leases as a node of 0.12.0 does. */
+function renewAsBefore(state, directoryId?: string) {
+  const { value, revision } = state.get(LEASES_KEY)
+  const { names } = JSON.parse(value)
+  state.set(LEASES_KEY, { value: JSON.stringify({ names, directoryId }), revision: revision + 1 })
+}
+
+test.each([
+  ['2/12', true],
+  ['25/12', false],
+])('a single node of 0.12.0 at inode 2, upgraded at %s, may delete: %s', async (inodes, isHeld) => {
+  const original = await start()
   await original.check()
-  expect(await everHeld(12, await start(new Map(original.state), 'inode 2'))).toEqual([false])
+  renewAsBefore(original.state, '2')
+  expect(await everHeld(12, await start(original.state, 'a', inodes))).toEqual([isHeld])
+})
+
+test('a member records its directory again after a member of 0.12.0 has renewed', async () => {
+  const member = await start()
+  await member.check()
+  renewAsBefore(member.state)
+  expect(await everHeld(12, member)).toEqual([true])
+  expect(await everHeld(12, await start(new Map(member.state), 'a', '2/99'))).toEqual([false])
 })
 
 test('a restored cluster, which has another installation, stops nobody', async () => {

@@ -1,5 +1,5 @@
 /** Real nodes with `[storage]`, and backups to `s3://`, as an administrator uses them. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, filesIn, jarPath, MiB, sha256, startNode } from '../../backup/fixture.ts'
@@ -74,6 +74,20 @@ describe.each(SERVERS)('with %s as the store', (server) => {
       .toMatchObject(onAll({ isMovingBack: true, offloadedBytes: 0 }))
     await admin.json('verify')
     expect(chunksOnDisks().length).toBeGreaterThanOrEqual(3 * 10)
+
+    // A copy of the cluster deletes nothing, although the original has stopped.
+    const isPaused = async () => (await storages()).map((it) => it?.deletionFailure !== undefined)
+    await expect.poll(isPaused, SLOW).toEqual([false, false, false])
+    await Promise.all(nodes.map((node) => node.kill()))
+    for (const { data } of nodes) {
+      renameSync(data, `${data}.original`)
+      cpSync(`${data}.original`, data, { recursive: true })
+    }
+    await Promise.all(nodes.map((node) => node.start()))
+    await Promise.all(nodes.map((node) => node.ready()))
+    const isCopy = { deletionFailure: expect.stringContaining('/leases/') }
+    await expect.poll(storages, SLOW).toMatchObject(onAll(isCopy))
+
     store.link.cut()
     onTestFinished(() => store.link.heal())
     await expectAll(admins[1])

@@ -45,7 +45,8 @@ function testsWith(server: string) {
       if (prefix === undefined) return undefined
       const cache = await ChunkCache.open({ disk, directory: CACHE, space, bytesMax })
       const store = await openS3({ bucket: BUCKET, prefix })
-      return { store, cache, isMovingBack, requireOutside: async () => {} }
+      const dataDirectory = { incarnation: 'disk', inodes: '2/12' }
+      return { store, cache, isMovingBack, requireOutside: async () => {}, dataDirectory }
     }
     const world = await BlobWorld.open({ nodes, replicas: nodes, maintenance: true, outside })
     onTestFinished(async () => {

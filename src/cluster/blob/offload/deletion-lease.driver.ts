@@ -23,18 +23,31 @@ export type DeletionLeaseOptions = {
   readonly store: ObjectStore
   readonly objects: ChunkObjects
   readonly control: Control
-  /**
-   * Inode of a single node's data directory. It reveals a copy even while the original is stopped.
-   * Undefined in a cluster, where each member has a different inode.
-   */
-  readonly directoryId: string | undefined
+  readonly dataDirectory: DataDirectoryId
   /** Interval between listings of the leases. */
   readonly checkMs: number
   readonly report: Report
 }
 
-/** The value of `LEASES_KEY`. `names` are this cluster's lease names, oldest first. */
-type OwnLeases = { readonly names: readonly string[]; readonly directoryId?: string | undefined }
+/**
+ * Identifies a node's data directory. A copy of its files has the same incarnation but other
+ * inodes, which reveals the copy even while the original is stopped.
+ */
+export type DataDirectoryId = {
+  readonly incarnation: string
+  /** The inodes of the directory and of a folder in it, as in `2/131073`. */
+  readonly inodes: string
+}
+
+/** The value of `LEASES_KEY`. */
+type OwnLeases = {
+  /** This cluster's lease names, oldest first. */
+  readonly names: readonly string[]
+  /** The members' directories, oldest first. A node of 0.12.0 drops them when it renews. */
+  readonly directories?: readonly DataDirectoryId[]
+  /** The inode of a standalone node's directory, as releases up to 0.12.0 stored it. */
+  readonly directoryId?: string
+}
 
 /** The lease state that one check has read. */
 type Leases = {
@@ -42,12 +55,16 @@ type Leases = {
   readonly revision: Revision | 'absent'
   /** The names to keep in `LEASES_KEY`. */
   readonly names: readonly string[]
+  /** The directories to keep in `LEASES_KEY`. */
+  readonly directories: readonly DataDirectoryId[]
   /** This cluster's leases in the store, oldest first. `others` holds all other leases. */
   readonly own: readonly StoredObject[]
   readonly others: readonly StoredObject[]
 }
 
-const LEASES_KEY = 'cluster/object-store-leases'
+export const LEASES_KEY = 'cluster/object-store-leases'
+
+const NO_LEASES: OwnLeases = { names: [] }
 
 /**
  * Number of checks between renewals, so that the lease is renewed hourly. A copy of the data
@@ -73,6 +90,9 @@ const EXPIRY_MS = EXPIRY_DAYS * 24 * 3_600_000
  * write may still arrive.
  */
 const RECENT_NAMES = 8
+
+/** Number of directories that are kept: more than a cluster has members, since disks get replaced. */
+const DIRECTORIES_MAX = 100
 
 const NOT_DELETING = 'deletion of unused objects from the object store is paused'
 
@@ -150,16 +170,15 @@ export class DeletionLease {
   }
 
   async #read(): Promise<Leases> {
-    const { store, objects, control, directoryId } = this.#options
+    const { store, objects, control, dataDirectory } = this.#options
     const folder = `${await objects.installation()}/leases/`
     // List the store before reading the names. A name is recorded before its lease is written, so
     // this order never mistakes this cluster's lease for a rival's.
     const listed = new Map<string, StoredObject>()
     for await (const lease of store.list(folder)) listed.set(lease.key.slice(folder.length), lease)
     const found = valueOrThrow(await control.get(LEASES_KEY))
-    const recorded: OwnLeases = found === undefined ? { names: [] } : JSON.parse(found.value)
-    const isCopy = directoryId !== undefined && recorded.directoryId !== directoryId
-    const names = isCopy ? [] : recorded.names
+    const recorded: OwnLeases = found === undefined ? NO_LEASES : JSON.parse(found.value)
+    const { names, directories = [] } = isCopy(dataDirectory, recorded) ? NO_LEASES : recorded
     const firstRecentIndex = names.length - RECENT_NAMES
     // An empty name is a placeholder object for the folder itself.
     const isOtherLease = (name: string) => name !== '' && !names.includes(name)
@@ -167,6 +186,7 @@ export class DeletionLease {
       folder,
       revision: found?.revision ?? 'absent',
       names: names.filter((name, at) => listed.has(name) || at >= firstRecentIndex),
+      directories,
       own: names.flatMap((name) => listed.get(name) ?? []),
       others: [...listed].filter(([name]) => isOtherLease(name)).map(([, lease]) => lease),
     }
@@ -176,7 +196,9 @@ export class DeletionLease {
    * Reports whether a new lease must be written. If another member has renewed the lease, restarts
    * the renewal interval.
    */
-  #isRenewalDue({ own }: Leases): boolean {
+  #isRenewalDue({ own, directories }: Leases): boolean {
+    const { incarnation } = this.#options.dataDirectory
+    if (!directories.some((it) => it.incarnation === incarnation)) return true
     const key = own.at(-1)?.key
     if (key === undefined || this.#newest === undefined) return true
     if (key !== this.#newest.key) this.#newest = { key, sinceMs: performance.now() }
@@ -187,17 +209,28 @@ export class DeletionLease {
    * Writes a new lease. Returns false if another member has recorded a name since the leases were
    * read.
    */
-  async #renew({ folder, revision, names, own }: Leases): Promise<boolean> {
-    const { store, control, directoryId } = this.#options
+  async #renew({ folder, revision, names, directories, own }: Leases): Promise<boolean> {
+    const { store, control, dataDirectory } = this.#options
     // Remove old leases first. If the store denies deletes, this throws before another lease is
     // written, so leases do not pile up.
     for (const { key } of own.slice(0, -1)) await store.remove(key)
     const name = randomUUID()
-    const value = JSON.stringify({ names: [...names, name], directoryId } satisfies OwnLeases)
+    const others = directories.filter((it) => it.incarnation !== dataDirectory.incarnation)
+    const value = JSON.stringify({
+      names: [...names, name],
+      directories: [...others, dataDirectory].slice(-DIRECTORIES_MAX),
+    } satisfies OwnLeases)
     const isRecorded = await writeIf(control, { kind: 'put', key: LEASES_KEY, value }, revision)
     if (!isRecorded) return false
     await store.put(folder + name, Buffer.from(name), hash('sha256', name))
     this.#newest = { key: folder + name, sinceMs: performance.now() }
     return true
   }
+}
+
+/** Reports whether the leases were recorded for another directory, of which this one is a copy. */
+function isCopy({ incarnation, inodes }: DataDirectoryId, recorded: OwnLeases): boolean {
+  const { directories = [], directoryId } = recorded
+  if (directoryId !== undefined) return !inodes.startsWith(`${directoryId}/`)
+  return directories.some((it) => it.incarnation === incarnation && it.inodes !== inodes)
 }

@@ -7,7 +7,7 @@ import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import { parseReferenceKey } from '../chunk-reference.ts'
 import { ChunkObjects, type Control } from './chunk-objects.driver.ts'
-import { DeletionLease } from './deletion-lease.driver.ts'
+import { type DataDirectoryId, DeletionLease } from './deletion-lease.driver.ts'
 import { ObjectCollector } from './object-collector.driver.ts'
 import { OffloadedReads } from './offloaded-reads.driver.ts'
 import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
@@ -23,8 +23,7 @@ export type ExternalStore = {
   readonly isMovingBack: boolean
   /** Rejects if the store is a service of the cluster that owns `control`. */
   readonly requireOutside: (control: Pick<Control, 'get'>) => Promise<void>
-  /** See `DeletionLeaseOptions.directoryId`. */
-  readonly directoryId: string | undefined
+  readonly dataDirectory: DataDirectoryId
 }
 
 export type OffloadOptions = ExternalStore &
@@ -109,8 +108,8 @@ export class Offload {
       markLost: (name) => this.reads.markLost(name),
       retryMs: tickMs,
     })
-    const { directoryId } = options
-    this.#lease = new DeletionLease({ store, objects, control, directoryId, checkMs, report })
+    const { dataDirectory } = options
+    this.#lease = new DeletionLease({ store, objects, control, dataDirectory, checkMs, report })
     const sample = () => this.#offloader.sample
     this.#probe = new ReadProbe({
       store,
