@@ -5,7 +5,12 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { READABLE_SECRET_MESSAGE } from '../../src/node/node.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture, type HttpAnswer, sendRequest } from '../support/fixture/cluster.ts'
+import {
+  ClusterFixture,
+  enrollAsFounder,
+  type HttpAnswer,
+  sendRequest,
+} from '../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const clusters: ClusterFixture[] = []
@@ -266,9 +271,11 @@ test('a node that was alone grows', async () => {
   await first.kill()
   expect(await get(cluster, 'n2', 'k')).toBe('alone')
   expect((await put(cluster, 'n3', 'k', 'grown')).status).toBe(204)
-  // With an emptied disk it begins anew, until one of those that it took in tells it.
+  // With an emptied disk it waits. If told to begin anew, one of those that it took in stops it.
   rmSync(first.data, { recursive: true })
   first.launch()
+  await until(async () => first.logTail().includes('aether cluster init'))
+  await enrollAsFounder(first.data)
   expect(await first.ends()).toEqual({ code: 1, signal: null })
   expect(first.logTail()).toMatch(/aether: .*node-1.*data directory/)
   expect(first.logTail()).toContain('aether cluster remove node-1')

@@ -115,7 +115,7 @@ export const ClusterSection = z.strictObject({
    * The addresses of the founding nodes, each as `<id> = "host:port"`. On a joining node, list the
    * members to contact instead. With `auto_join`, list all nodes. In an environment variable, write
    * `n1=host1:8090,n2=host2:8090`. If `advertise` is set, this list is used only to find members
-   * whose address has changed.
+   * whose address has changed. A node that lists only itself waits as with `advertise`.
    */
   peers: Peers.optional(),
 })
@@ -149,7 +149,8 @@ export function readClusterConfig(
     Object.entries(section.peers ?? {}).map(([peer, address]) => [peer as NodeId, address]),
   )
   if (advertise !== undefined) peers.set(id, advertise)
-  const needsEnrollment = advertise !== undefined && !join && !autoJoin
+  // With no other founder to ask, a first start looks like the loss of a grown cluster's disk.
+  const needsEnrollment = (advertise !== undefined || peers.size === 1) && !join && !autoJoin
   const ownAddress = peers.get(id)
   const listen = section.listen ?? ownAddress ?? LISTEN_DEFAULT
   const address = ownAddress ?? listen

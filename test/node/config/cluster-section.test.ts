@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
+import { awaitsEnrollment } from '../../../src/node/joining/await-enrollment.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-cluster-config-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -24,6 +25,17 @@ const FOUNDER = ['id = "n1"', 'secret_file = "good.secret"']
 test('without the section a node is alone', () => {
   expect(readConfig({}, {})).toMatchObject({ ok: true, value: { cluster: undefined } })
 })
+
+test.each([
+  [[], true],
+  [['auto_join = true'], false],
+])(
+  'an empty node that lists only itself, with %j, waits for a command: %s',
+  async (lines, waits) => {
+    const { value } = read([...FOUNDER, ...lines], '[cluster.peers]\nn1 = "10.0.0.1:8090"')
+    expect(await awaitsEnrollment({ ...value, data: join(directory, 'unmounted') })).toBe(waits)
+  },
+)
 
 test('a founder listens where its peers reach it, unless told otherwise', () => {
   const config = read(FOUNDER)

@@ -55,6 +55,7 @@ async function startNodeWithEverything(): Promise<string> {
     [cluster]
     id = "n1"
     secret_file = "secret"
+    auto_join = true
     peers = { n1 = "127.0.0.1:${await freePort()}" }
     tls_certificate = "${tls('node.pem')}"
     tls_key = "${tls('node.key')}"

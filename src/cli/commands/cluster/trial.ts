@@ -180,7 +180,7 @@ request_log = false
 [cluster]
 id = "${id}"
 secret_file = "${SECRET_FILE}"
-
+${nodes.length === 1 ? 'auto_join = true\n' : ''}
 [cluster.peers]
 ${peers.join('\n')}
 `
