@@ -24,12 +24,7 @@ export function uploadFloorBytes({ totalBytes }: DiskSpace): number {
  */
 export function bytesToFree(space: DiskSpace): number {
   const preferredBytes = Math.min(space.totalBytes * 0.05, 5_120 * MiB)
-  return Math.max(preferredBytes - space.freeBytes, urgentBytesToFree(space))
-}
-
-/** Returns the part of `bytesToFree` without which uploads will soon be rejected. */
-export function urgentBytesToFree(space: DiskSpace): number {
-  return Math.max(0, 1.5 * uploadFloorBytes(space) - space.freeBytes)
+  return Math.max(0, Math.max(preferredBytes, 1.5 * uploadFloorBytes(space)) - space.freeBytes)
 }
 
 /**

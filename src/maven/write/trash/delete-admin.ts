@@ -38,7 +38,8 @@ export type DeletePomReaders = {
 /** `takeBack` is set if the sender lacks the right to delete. */
 type Resolved = DeleteTarget & { readonly takeBack?: TakeBack }
 
-const LOW_SPACE = 'Disk space is low, so the trash may be purged early.'
+const LOW_SPACE =
+  'Disk space is low, and files in the trash still take space. To free it: aether trash purge <target>'
 
 export async function runDelete(
   parts: DeleteAdminParts,
@@ -62,14 +63,14 @@ export async function runDelete(
   if (faults.length > 0 && takeBack) return err({ ...notTakenBack('others need it'), faults })
   if (faults.length > 0 && !input.force && !input.dryRun) return err({ ...STILL_NEEDED, faults })
   const space = input.purge ? undefined : await parts.hosting.freeSpace()
-  const isTrashAtRisk = space !== undefined && bytesToFree(space) > 0
+  const isSpaceLow = space !== undefined && bytesToFree(space) > 0
   const target = {
     repository: repository.name,
     artifacts,
     remainingParent,
     needed: needed.length > 0 ? needed : undefined,
     unchecked,
-    warnings: isTrashAtRisk ? [LOW_SPACE] : undefined,
+    warnings: isSpaceLow ? [LOW_SPACE] : undefined,
     isTakeBack: takeBack && true,
   }
   const hasPlan = input.dryRun || input.plan !== undefined

@@ -1,15 +1,9 @@
-import {
-  bytesToFree,
-  type DiskSpace,
-  uploadFloorBytes,
-  urgentBytesToFree,
-} from '../../../base/disk-shortage.ts'
+import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../../base/disk-shortage.ts'
 import type { JobResult } from '../../../base/jobs.ts'
-import { ok } from '../../../base/result.ts'
 import type { Hosting, Log, Reclaim, WriteAudit } from '../../../slice/index.ts'
 import { addAmounts, describeAmount, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import type { ItemFilter, Trash } from './trash.ts'
+import type { Trash } from './trash.ts'
 import { itemName, type TrashItem } from './trash-index.ts'
 
 export type TrashExpiryParts = {
@@ -65,12 +59,12 @@ type PurgeReason = keyof typeof REASON_CLAUSES
 /** Maximum number of item names in an audit log entry. */
 const AUDITED_NAMES_MAX = 10
 
-const PURGED = 'disk space is low: purged the oldest items in the trash'
+const PURGED = 'disk space is low: purged the oldest items that cleanup had moved to the trash'
 const EVICTED = 'disk space is low: evicted the oldest build cache entries'
 const CANNOT_HELP =
   'disk space is low, but what may be purged early would not free enough, so the trash was kept; free up other space, or see aether trash purge'
 
-/** Purges expired trash items, and the oldest items when disk space is low. */
+/** Purges expired trash items and, when disk space is low, what the server removed by itself. */
 export class TrashExpiry {
   readonly #parts: TrashExpiryParts
   #lastExpiryMs: number
@@ -133,7 +127,12 @@ export class TrashExpiry {
       log.warn({ evictedBytes, ...measured }, EVICTED)
       return
     }
-    const found = await this.#chooseItems(space, reclaim, isStopping)
+    const found = await trash.oldestToFree(
+      mayPurgeEarly,
+      missingBytes,
+      reclaim.freesDisk,
+      isStopping,
+    )
     if (!found.ok) {
       this.#failures.set('space', found)
       return
@@ -153,23 +152,6 @@ export class TrashExpiry {
     if (purgedBytes === 0) return
     this.#expectSweep(Math.min(bytes, purgedBytes))
     log.warn({ purgedBytes, ...measured }, PURGED)
-  }
-
-  /**
-   * Chooses what the server removed by itself. What people deleted follows only as far as uploads
-   * would otherwise stop, since they were told that they can undo it.
-   */
-  async #chooseItems(space: DiskSpace, { freesDisk }: Reclaim, isStopping: () => boolean) {
-    const oldest = (matches: ItemFilter, wantedBytes: number) =>
-      this.#parts.trash.oldestToFree(matches, wantedBytes, freesDisk, isStopping)
-    const isDeleted = ({ deletion }: TrashItem) =>
-      deletion.cause === 'delete' && !deletion.isLeftover
-    const automatic = await oldest((item) => !isDeleted(item), bytesToFree(space))
-    if (!automatic.ok) return automatic
-    const { items, bytes } = automatic.value
-    const deleted = await oldest(isDeleted, urgentBytesToFree(space) - bytes)
-    if (!deleted.ok) return deleted
-    return ok({ items: [...items, ...deleted.value.items], bytes: bytes + deleted.value.bytes })
   }
 
   #expectSweep(freedBytes: number): void {
@@ -212,6 +194,14 @@ export class TrashExpiry {
     await this.#parts.audit('trash', { detail })
     return amount.bytes
   }
+}
+
+/**
+ * Reports whether the server removed the item by itself. What people deleted stays even if uploads
+ * then stop: an upload can be repeated, while a purge is final.
+ */
+function mayPurgeEarly({ deletion }: TrashItem): boolean {
+  return deletion.cause !== 'delete' || deletion.isLeftover === true
 }
 
 /**

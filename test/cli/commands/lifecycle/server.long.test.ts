@@ -112,7 +112,9 @@ test('the previous artifact-repo runs on this node, and sets read_only', async (
   expect(await (await node.send('PUT', jarPath('lib'), 'a')).text()).toContain('read-only')
 })
 
-test('the trash gives way when the disk runs short', async ({ skip }) => {
+test('what cleanup removed gives way when the disk runs short, but not a deletion', async ({
+  skip,
+}) => {
   const data = join(temporaryDirectory(), 'data')
   const disk = SmallDisk.mount(data)
   if (disk === undefined) return skip('this user may not mount a file system')
@@ -124,15 +126,18 @@ test('the trash gives way when the disk runs short', async ({ skip }) => {
   const admin = new Admin(server.url, server.token!, '')
   // Uploads are refused below 192 MiB, so these would not fit.
   disk.fill(320e6)
+  await admin.send('PUT', jarPath('deleted'), bytesOf('deleted', 10e6))
+  await admin.json('delete', 'com.acme:deleted')
+  await admin.json('repo', 'set', 'releases', '--keep-versions', '1')
   for (let version = 0; version < 16; version++) {
     const put = () => admin.send('PUT', jarPath('big', `${version}`), bytesOf(`${version}`, 10e6))
     await expect
       .poll(() => put().then(({ status }) => status, String), { timeout: 60_000, interval: 1_000 })
       .toBe(201)
-    await admin.json('delete', `com.acme:big:${version}`)
+    await admin.json('repo', 'cleanup', 'releases')
   }
   const names = (await admin.json('trash')).items.map(({ name }) => name)
-  expect(names).toContain('com.acme:big:15')
+  expect(names).toContain('com.acme:deleted:1')
   expect(names).not.toContain('com.acme:big:0')
   expect((await admin.run('audit')).stdout).toContain('disk space is low')
 })

@@ -99,15 +99,20 @@ describe('when disk space is short', () => {
     expect(await left()).toEqual(['g:a:3'])
   })
 
-  test("a person's deletion stays while uploads still have room", async () => {
-    const { left, space } = await open(['delete', 'cleanup', 'delete'])
-    space.freeBytes = 5 * GiB - 50_000
-    expect(await left()).toEqual(['g:a:3', 'g:a:1'])
-    space.freeBytes -= 50_000
+  test.each([
+    { totalBytes: 100 * GiB, freeBytes: 5 * GiB - 50_000 },
+    // Uploads are rejected below 2 MB.
+    { totalBytes: 8_000_000, freeBytes: 2_900_000 },
+    { totalBytes: 8_000_000, freeBytes: 1_990_000 },
+  ])("a person's deletion stays, with $freeBytes bytes free", async (measured) => {
+    const { left, space, pass } = await open(['delete', 'cleanup', 'withdrawal', 'cleanup'])
+    Object.assign(space, measured)
+    await left()
+    pass(5)
     expect(await left()).toEqual(['g:a:3', 'g:a:1'])
   })
 
-  test('what a repeated deploy has replaced goes before older deletions', async () => {
+  test('what a repeated deploy has replaced goes, unlike a deletion', async () => {
     const { left, space, put } = await open(['delete'])
     await put('g/b/1/b-1.jar', large('x'))
     await put('g/b/1/b-1.jar', large('y'))
@@ -115,18 +120,6 @@ describe('when disk space is short', () => {
     space.freeBytes = 5 * GiB - 50_000
     expect(await left()).toEqual(['g:a:1'])
   })
-
-  test.each([
-    [50_000, ['g:a:2', 'g:a:1']],
-    [100_000, ['g:a:2']],
-  ])(
-    'what a job removed goes before older deletions, with %d bytes missing',
-    async (bytes, kept) => {
-      const { left, space } = await open(['delete', 'delete', 'cleanup'])
-      Object.assign(space, { totalBytes: 8_000_000, freeBytes: 3_000_000 - bytes })
-      expect(await left()).toEqual(kept)
-    },
-  )
 
   test.each([
     ['delete', 'no-space', 'jar of g:a:1'],
@@ -160,9 +153,10 @@ describe('when disk space is short', () => {
   })
 
   test('small items stay, and those whose bytes other files share', async () => {
-    const { left, space, cluster, deploy, admin } = await open()
+    const { left, space, cluster, deploy, store, remover, repository } = await open()
     await deploy('g:small:1')
-    await admin('delete', { target: 'g:small:1' })
+    const cause = newRemovalCause(store, { entryPoint: 'cleanup', name: 'aether' })
+    await remover.remove(repository, 'g/small/1', { cause })
     cluster.shared.push(hash('sha256', large('1')))
     Object.assign(space, { totalBytes: 8_000_000, freeBytes: 1_900_000 })
     expect(await left()).toEqual(['g:small:1', 'g:a:1'])
