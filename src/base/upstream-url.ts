@@ -21,6 +21,11 @@ export function showUpstreamUrl(url: string, reader?: Reader): string {
   return `${scheme}${host}${STANDARD_PATH.test(rest) ? rest : `/${HIDDEN}`}`
 }
 
+/** Reports whether `showUpstreamUrl` has removed the path of this URL. */
+export function hasHiddenPath(url: string): boolean {
+  return url.endsWith(`/${HIDDEN}`)
+}
+
 /** Length from which a path segment may be a key. Shorter ones are words, such as `maven`. */
 const KEY_LENGTH_MIN = 8
 

@@ -1,5 +1,6 @@
 import { PackageURL } from 'packageurl-js'
 import { cycloneDxDocument, cycloneDxLibrary, type Licence } from '../base/cyclonedx.ts'
+import { hasHiddenPath } from '../base/upstream-url.ts'
 import type { PartFile } from './manifest.ts'
 
 /** An artifact in a part. */
@@ -35,10 +36,13 @@ export function renderSbom(
 function renderComponent(component: Component): object {
   const { sha1, sha256, origin, path } = component.file
   const { description, licences } = component.about
+  const isLinked = origin !== undefined && !hasHiddenPath(origin.url)
   return {
     ...cycloneDxLibrary({ ...component, purl: purlOf(component), sha1, sha256, licences }),
     description,
-    externalReferences: origin && [{ type: 'distribution', url: `${origin.url}/${path}` }],
+    externalReferences: isLinked
+      ? [{ type: 'distribution', url: `${origin.url}/${path}` }]
+      : undefined,
   }
 }
 

@@ -3,6 +3,7 @@
  * attribution.
  */
 import { err, ok, type Result } from '../../base/result.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import {
   ADVISORIES,
   type Frame,
@@ -46,7 +47,8 @@ export class BundledAdvisories {
     const isSent = await answers.hasAdvisories(site, round, archive.digest)
     if (!isSent.ok) return isSent
     if (isSent.value) return ok(undefined)
-    const origin = `${ADVISORIES} contains records in OSV format, unchanged from ${source}.`
+    const shownSource = /^https?:/.test(source) ? showUpstreamUrl(source) : source
+    const origin = `${ADVISORIES} contains records in OSV format, unchanged from ${shownSource}.`
     const notice = `${[origin, ...attribution].join('\n\n')}\n`
     const { digest: sha256, sizeBytes } = archive
     return ok({ sha256, sizeBytes, records, checkedMs, newestMs, notice })

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import { nameOf, type PartFile, type PluginName } from '../../bundle-format/index.ts'
 import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -8,6 +9,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import type { Origin } from '../store/record.ts'
 import { pomPathOf, type SiteAnswers } from './site-answers.ts'
 import { parseName, type Site } from './site-store.ts'
 
@@ -163,8 +165,13 @@ function partFileOf({ repository, place, stored }: FoundFile): PartFile {
     sha1: sums.sha1,
     timeMs,
     publisher,
-    ...(origin === undefined ? {} : { origin }),
+    ...(origin && { origin: exportedOrigin(origin) }),
   }
+}
+
+/** Returns what anyone who handles a bundle may see. The path of a URL may contain a key. */
+function exportedOrigin({ url, checkedMs, etag, lastModified }: Origin): PartFile['origin'] {
+  return { url: showUpstreamUrl(url), checkedMs, etag, lastModified }
 }
 
 /**

@@ -5,6 +5,8 @@ import { AdvisoryPolicy } from '../../../../src/maven/advisories/osv/advisory-po
 import { AdvisoryStore } from '../../../../src/maven/advisories/osv/advisory-store.ts'
 import { SetDownload } from '../../../../src/maven/advisories/osv/set-download.ts'
 import { SetUpdate } from '../../../../src/maven/advisories/osv/set-update.ts'
+import { BundledAdvisories } from '../../../../src/maven/bundles/bundled-advisories.ts'
+import { SiteAnswers } from '../../../../src/maven/bundles/site-answers.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { proxySettings, Repositories } from '../../../../src/maven/repositories/repository.ts'
 import { HttpRemotes } from '../../../../src/outbound/remotes/remotes.ts'
@@ -32,6 +34,15 @@ async function open() {
   source.answer('all.zip', { body: await exportWith('X-1') })
   return { store, pass, source, newNode, url: `${source.url}/all.zip` }
 }
+
+test("a bundle's notice names only the host of the source, whose path may have a key", async () => {
+  const { store, newNode, url } = await open()
+  const node = newNode()
+  await node.download.download({ url }, {})
+  const bundled = new BundledAdvisories({ ...node, store, answers: new SiteAnswers(store) })
+  const { notice } = (await bundled.unsent('plant', 1)).value
+  expect(notice).toContain(`unchanged from ${new URL(url).origin}/...`)
+})
 
 test('one node downloads each day once that is switched on, and hourly after a failure', async () => {
   const { pass, source, newNode, url } = await open()
