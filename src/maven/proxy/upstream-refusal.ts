@@ -15,11 +15,12 @@ import {
   SIGN_IN_PAGE,
 } from './classification.ts'
 
-/**
- * Bounds of the `Retry-After` for clients. Above the maximum, clients would fail instead of
- * waiting.
- */
 const RETRY_AFTER_S_MIN = 5
+
+/**
+ * The longest pause that clients are told to wait for. Maven and sbt obey `Retry-After` several
+ * times for each file, so during a longer pause they get the minimum, and fail soon.
+ */
 const RETRY_AFTER_S_MAX = 60
 
 /**
@@ -76,10 +77,10 @@ export function failureWithoutResponse(
 export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
   const { reason, explanation, remedy = 'Try again.' } = failure
   const problem = `'${proxy.name}' cannot fetch this file from ${showUpstreamUrl(proxy.url)} (${reason}).`
-  const retryAfterS = Math.max(RETRY_AFTER_S_MIN, Math.ceil(pauseMs / 1_000))
+  const pauseS = Math.max(RETRY_AFTER_S_MIN, Math.ceil(pauseMs / 1_000))
   return {
     ...withExplanation(refusal('unavailable', problem), proxy, explanation, [remedy]),
-    retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
+    retryAfterS: pauseS > RETRY_AFTER_S_MAX ? RETRY_AFTER_S_MIN : pauseS,
     ...(failure.maySkip && { isUpstreamDown: true }),
     ...(failure.maySkip && isSkippable(proxy) && { maySkip: true }),
   }
