@@ -373,16 +373,15 @@ export const UpstreamStatus = z.object({
   ),
   /** The HTTP status that the upstream recently returned for missing files. */
   missingStatus: z.optional(z.number()),
-  /**
-   * Whether the latest request failed or was denied. The state `ok` only means that requests are
-   * sent.
-   */
+  /** Whether the latest request failed or was denied. */
   isFailing: z.optional(z.boolean()),
 })
 export type UpstreamStatus = Infer<typeof UpstreamStatus>
 
 /** Status of an upstream across the cluster. `state` is the worst state on any node. */
 export const UpstreamSummary = z.extend(UpstreamStatus, {
+  /** `failing`: the latest request failed or was denied. `resting` and `blocked` are pauses. */
+  state: z.enum(['ok', 'failing', 'blocked', 'resting', 'offline']),
   /** The SHA-256 of the whole URL. Only administrators see the path of `url`. */
   urlDigest: z.optional(z.string()),
   /** The nodes that report this state. Absent if all nodes do. */

@@ -1,10 +1,10 @@
 import type { UpstreamSummary } from './repositories.ts'
 
-export type ShownState = UpstreamSummary['state'] | 'failing' | 'not asked' | 'nothing found'
+export type ShownState = UpstreamSummary['state'] | 'not asked' | 'nothing found'
 
 /**
  * Returns the upstream state to display, which is `ok` only if responses have confirmed it. The
- * API's `state` lacks these extra values, because scripts rely on its documented ones.
+ * previous release reports a failing upstream as `ok`.
  */
 export function shownState({ state, isFailing, requests, stored }: UpstreamSummary): ShownState {
   if (state !== 'ok') return state

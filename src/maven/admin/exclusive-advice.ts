@@ -3,8 +3,8 @@ import { exclusiveCommand } from '../../api-types/exclusive-text.ts'
 import type { Repository, UpstreamSummary } from '../../api-types/repositories.ts'
 import { isNamedCentral } from '../repositories/public-proxies.ts'
 
-export function isInTrouble({ state, isFailing }: UpstreamSummary): boolean {
-  return state === 'ok' ? isFailing === true : state !== 'offline'
+export function isInTrouble({ state }: UpstreamSummary): boolean {
+  return state !== 'ok' && state !== 'offline'
 }
 
 export function withExclusiveAdvice(

@@ -17,7 +17,13 @@ import { baseVersionOf } from '../model/version.ts'
 const Report = z.array(UpstreamStatus)
 
 /** Upstream states, ordered from best to worst. */
-const STATES: readonly UpstreamStatus['state'][] = ['ok', 'resting', 'blocked', 'offline']
+const STATES: readonly UpstreamSummary['state'][] = [
+  'ok',
+  'failing',
+  'resting',
+  'blocked',
+  'offline',
+]
 
 /** Maximum number of errors in an upstream's summary. The newest errors are kept. */
 const ERRORS_MAX = 10
@@ -89,6 +95,11 @@ function visibleError({ timeMs, reason, explanation }: UpstreamError, isAdminist
 
 type NodeStatus = UpstreamStatus & { readonly node: string }
 
+/** Returns a node's state. In its own report, `ok` only means that it sends requests. */
+function stateOf({ state, isFailing }: UpstreamStatus): UpstreamSummary['state'] {
+  return state === 'ok' && isFailing ? 'failing' : state
+}
+
 /** Merges the nodes' statuses of one upstream. The summary has the worst of their states. */
 function merge(
   statuses: readonly NodeStatus[],
@@ -96,8 +107,9 @@ function merge(
   isAdministrator: boolean,
 ): UpstreamSummary {
   const [first] = statuses as readonly [NodeStatus]
-  const state = STATES.findLast((each) => statuses.some((status) => status.state === each)) ?? 'ok'
-  const inWorstState = statuses.filter((status) => status.state === state)
+  const state =
+    STATES.findLast((each) => statuses.some((status) => stateOf(status) === each)) ?? 'ok'
+  const inWorstState = statuses.filter((status) => stateOf(status) === state)
   const waitMs = Math.max(...inWorstState.map((status) => status.waitMs ?? 0))
   const hits = sum(statuses.map((status) => status.hits))
   const misses = sum(statuses.map((status) => status.misses))
@@ -109,7 +121,7 @@ function merge(
   const isFailing = statuses.some((status) => status.isFailing)
   const missingStatus = statuses.find((status) => status.missingStatus)?.missingStatus
   const guesses = statuses.flatMap((status) => status.guesses ?? [])
-  const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
+  const advice = adviceOn({ name: first.name, state, errors }, nowMs)
   return {
     name: first.name,
     url: showUpstreamUrl(first.url, { may: () => isAdministrator }),
@@ -147,10 +159,10 @@ function mergeGuesses(guesses: readonly GuessStatus[]): GuessStatus {
 }
 
 function adviceOn(
-  upstream: Pick<UpstreamSummary, 'name' | 'state' | 'errors' | 'isFailing'>,
+  upstream: Pick<UpstreamSummary, 'name' | 'state' | 'errors'>,
   nowMs: number,
 ): string | undefined {
-  const { name, state, isFailing } = upstream
+  const { name, state } = upstream
   const [newest] = upstream.errors
   const setCommand = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
@@ -161,11 +173,10 @@ function adviceOn(
   }
   if (newest === undefined) return undefined
   const isRecent = nowMs - newest.timeMs < RECENT_MS
-  const isHealthy = state === 'ok' && !isFailing
-  if (isHealthy && !isRecent) return undefined
+  if (state === 'ok' && !isRecent) return undefined
   const found = REMEDIES.find(({ causes }) => causes.some((cause) => cause === newest.cause))
   if (found !== undefined) return found.remedy(setCommand)
-  return state === 'ok'
+  return state === 'ok' || state === 'failing'
     ? undefined
     : `The upstream is retried automatically. To retry now: aether repo reset ${shellWord(name)}. ` +
         `To serve only cached files: ${setCommand} --offline`

@@ -14,6 +14,15 @@ function blockedBy(reason: string, cause = 'unreachable') {
   return { ...OK, state: 'blocked', waitMs: 9_000, hits: 0, requests: { failed: 3 }, errors }
 }
 
+test('an upstream whose latest request failed on one node is failing, although it is not paused', () => {
+  const told = [
+    { node: 'n1', remotes: [OK] },
+    { node: 'n2', remotes: [{ ...OK, isFailing: true }] },
+  ]
+  const { remotes } = summariseUpstreams({ told, silent: [] }, NOW_MS)
+  expect(remotes).toMatchObject([{ state: 'failing', on: ['n2'], isFailing: true }])
+})
+
 test('shows the worst state with the nodes that are in it, and sums what they have counted', () => {
   const told = [
     { node: 'n1', remotes: [OK] },

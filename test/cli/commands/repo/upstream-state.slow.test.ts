@@ -37,6 +37,6 @@ test('a proxy is ok only while the answers of its upstream show that', async () 
     { status: 'warning', summary: expect.stringMatching(/^vendor: .* answers 401/) },
   ])
   expect((await admin.json('repo status')).remotes).toMatchObject([
-    { state: 'ok', isFailing: true },
+    { state: 'failing', isFailing: true },
   ])
 })
