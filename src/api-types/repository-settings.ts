@@ -68,12 +68,12 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: GROUP_IDS,
     argument: 'groups',
-    help: 'query the upstream only for these groups, such as com.acme; empty means all',
+    help: 'fetch and serve only these groups, such as com.acme; empty means all',
     field: {
       label: 'Allowed groups',
       form: 'edit',
       section: 'policy',
-      hint: 'Fetch only these Maven groups, such as com.acme. Empty means all.',
+      hint: 'Fetch and serve only these Maven groups, such as com.acme. Empty means all.',
     },
   },
   deny: {
@@ -81,12 +81,12 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: GROUP_IDS,
     argument: 'groups',
-    help: 'never query the upstream for these groups',
+    help: 'neither fetch nor serve these groups',
     field: {
       label: 'Denied groups',
       form: 'edit',
       section: 'policy',
-      hint: 'Never fetch these Maven groups.',
+      hint: 'Neither fetch nor serve these Maven groups.',
     },
   },
   exclusive: {

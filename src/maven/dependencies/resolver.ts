@@ -115,8 +115,8 @@ export class Resolver {
     readMember = ({ name: repository }: Member) =>
       readNamedFiles(this.#parts, { repository, artifactDirectory }, version),
   ): Promise<Result<readonly VersionFile[], Refusal>> {
-    const isServed = ({ layout, stored }: VersionFile) =>
-      this.#parts.policy.restrictionOnCopy(layout, stored.record) === undefined
+    const isServed = ({ repository, layout, stored }: VersionFile) =>
+      this.#parts.policy.restrictionOnCopy(repository, layout, stored.record) === undefined
     const readFrom = async (order: Result<Order, Refusal>) => {
       if (!order.ok) return order
       for (const members of order.value) {

@@ -1,5 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import { endingOf } from '../model/coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
 import type { LayoutPath, MetadataPath } from '../model/layout.ts'
@@ -7,7 +8,7 @@ import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
 import { FILE_CONTENDED, type Refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
-import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
+import { exclusiveElsewhere, reasonToExcludeGroup } from '../repositories/upstream-policy.ts'
 import { Derived } from '../store/derived.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
@@ -98,7 +99,7 @@ export class DownloadPolicy {
     if (!member.ok || member.value.type !== 'proxy') return SERVED
     const { standsInFor, redirectedTo } = record.origin
     const proxy = standsInFor === undefined ? member.value : { ...member.value, standsInFor }
-    const restriction = this.restrictionOnCopy(layout, record)
+    const restriction = this.restrictionOnCopy(repository, layout, record)
     if (restriction !== undefined) {
       const detail = `${layout.path} is not served: ${restriction.reason}.`
       return { kind: 'refused', refusal: { kind: 'withheld', detail } }
@@ -167,29 +168,35 @@ export class DownloadPolicy {
   }
 
   /** Reports whether listings include a stored file. */
-  isShown({ layout, record }: FileToCheck & { readonly record: FileRecord }): boolean {
-    if (this.restrictionOnCopy(layout, record) !== undefined) return false
+  isShown({ repository, layout, record }: FileToCheck & { readonly record: FileRecord }): boolean {
+    if (this.restrictionOnCopy(repository, layout, record) !== undefined) return false
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
   }
 
   /**
-   * Returns the reason if `private_groups` or `exclusive` forbids serving a cached copy. Readers
-   * then continue with the next member.
+   * Returns the reason if a setting forbids serving a cached copy. Readers then continue with the
+   * next member. Only `allow` and `deny` also apply to imported copies.
    */
-  restrictionOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
-    if (!isFetched(record)) return undefined
-    const target = coveringGroup(this.#parts.privateGroups, artifactDirectory)
+  restrictionOnCopy(repository: string, layout: LayoutPath, record: CopyRecord): Blocked {
+    if (record.origin === undefined) return undefined
+    const { repositories, privateGroups } = this.#parts
+    const isImported = !isFetched(record)
+    const target = isImported ? undefined : coveringGroup(privateGroups, layout.artifactDirectory)
     if (target !== undefined) {
       const reason = `the file came from an upstream, but ${target} is listed as private in the private_groups setting`
       return { target, reason }
     }
-    const { publisher } = record
-    if (publisher === undefined) return undefined
-    const member = this.#parts.repositories.find(publisher)
+    const member = repositories.find(repository)
     if (!member.ok || member.value.type !== 'proxy') return undefined
-    const groupId = exclusiveElsewhere(member.value, { artifactDirectory })?.groupId
-    if (groupId === undefined) return undefined
-    return { target: groupId, reason: `the groupId ${groupId} is exclusive to another proxy` }
+    const groupId = isImported ? undefined : exclusiveElsewhere(member.value, layout)?.groupId
+    if (groupId !== undefined) {
+      return { target: groupId, reason: `the groupId ${groupId} is exclusive to another proxy` }
+    }
+    const reason =
+      reasonToExcludeGroup(member.value, layout) ??
+      redirectTarget(repositories, member.value, record.origin.redirectedTo)?.groupExclusion
+    if (reason === undefined) return undefined
+    return { target: idsOf(layout.artifactDirectory).groupId, reason }
   }
 
   blockOnFile(layout: LayoutPath, sums: Partial<Sums>): Blocked {

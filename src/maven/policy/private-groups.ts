@@ -2,8 +2,6 @@ import type { FileRecord, Origin } from '../store/record.ts'
 
 export type CopyRecord = Pick<FileRecord, 'timeMs' | 'isBrought'> & {
   readonly origin?: Partial<Origin>
-  /** For a fetched file, the name of the proxy repository that fetched it. */
-  readonly publisher?: string
 }
 
 /** Returns the first of these groupIds that contains the directory, directly or in a subgroup. */

@@ -172,7 +172,7 @@ export class ArtifactSources {
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
-      const restriction = policy.restrictionOnCopy(layout, stored.value.record)
+      const restriction = policy.restrictionOnCopy(member.name, layout, stored.value.record)
       if (restriction !== undefined) {
         restrictedCopyMessage = `The copy in ${member.name} is not served: ${restriction.reason}.`
         continue
@@ -214,7 +214,8 @@ export class ArtifactSources {
       for (const { name } of proxiesOf(repository)) {
         const copy = await store.file(recordKeyOf(name, file))
         if (!copy.ok) return copy
-        if (copy.value === undefined || policy.restrictionOnCopy(file, copy.value.record)) continue
+        if (copy.value === undefined || policy.restrictionOnCopy(name, file, copy.value.record))
+          continue
         copies.push({ name, origin: copy.value.record.origin })
       }
       const [first] = copies

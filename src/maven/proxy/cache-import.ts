@@ -12,6 +12,7 @@ import { isImmutable } from '../model/media-type.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import { FILE_CONTENDED, type Refusal, refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
+import { isFetched } from '../policy/private-groups.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { readContent } from '../store/content.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
@@ -155,8 +156,11 @@ export class CacheImport {
       ...(lastModified && { lastModified }),
       ...origin,
     }
+    const record = existing.value?.record
     const restriction =
-      existing.value && this.#parts.policy.restrictionOnCopy(layout, existing.value.record)
+      record &&
+      isFetched(record) &&
+      this.#parts.policy.restrictionOnCopy(repository, layout, record)
     return ok({
       proxy,
       layout,

@@ -132,7 +132,8 @@ export class MemberSearch {
     if (!found.ok) return found
     const stored = found.value
     if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
-    if (this.#parts.policy.restrictionOnCopy(layout, stored.record)) return ok(undefined)
+    if (this.#parts.policy.restrictionOnCopy(member.name, layout, stored.record))
+      return ok(undefined)
     const isFinal = await this.#parts.store.withoutBlocking(() =>
       this.#isFinal(place, layout, stored),
     )
@@ -166,7 +167,7 @@ export class MemberSearch {
     const place = recordKeyOf(member.name, layout)
     const stored = this.#parts.store.peekFile(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
-    if (this.#parts.policy.restrictionOnCopy(layout, stored.record)) return undefined
+    if (this.#parts.policy.restrictionOnCopy(member.name, layout, stored.record)) return undefined
     if (!this.#isFinal(place, layout, stored)) return undefined
     return { kind: 'stored', repository: member.name, place, stored, isFinal: true }
   }

@@ -170,17 +170,20 @@ export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFi
   const layout = files[0]?.layout
   const sums = files.map(({ stored }) => stored.record.sums)
   const restrictions = files.map((file) =>
-    policy.restrictionOnCopy(file.layout, file.stored.record),
+    policy.restrictionOnCopy(file.repository, file.layout, file.stored.record),
   )
   const block = layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
   const isEveryFileRestricted = !restrictions.includes(undefined)
   return block ?? (isEveryFileRestricted ? restrictions[0] : undefined)
 }
 
-export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionFile): Blocked {
+export function blockOnFile(
+  policy: DownloadPolicy,
+  { repository, layout, stored }: VersionFile,
+): Blocked {
   return (
     policy.blockOnFile(layout, stored.record.sums) ??
-    policy.restrictionOnCopy(layout, stored.record)
+    policy.restrictionOnCopy(repository, layout, stored.record)
   )
 }
 

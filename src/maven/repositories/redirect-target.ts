@@ -1,12 +1,14 @@
 /** Finds the proxy whose rules apply when another proxy's upstream redirects into its URL. */
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import type { ProxyRepository, Repositories } from './repository.ts'
-import { reasonNotToRequest } from './upstream-policy.ts'
+import { reasonNotToRequest, reasonToExcludeGroup } from './upstream-policy.ts'
 
 export type RedirectTarget = {
   readonly proxy: ProxyRepository
   /** The reason why that proxy would not request the file, as a clause. Undefined if it would. */
   readonly exclusion: string | undefined
+  /** The reason why its `allow` or `deny` excludes the file, which also hides cached copies. */
+  readonly groupExclusion: string | undefined
 }
 
 /**
@@ -28,7 +30,9 @@ export function redirectTarget(
   const nearest = matches.filter(({ path }) => path.length === shortest)
   if (nearest.some(({ proxy }) => proxy.name === from.name)) return undefined
   const targets = nearest.map(({ proxy, path }) => {
-    return { proxy, exclusion: exclusionOf(proxy, parseLayout(path)) }
+    const layout = parseLayout(path)
+    const groupExclusion = reasonToExcludeGroup(proxy, layout)
+    return { proxy, exclusion: exclusionOf(proxy, layout), groupExclusion }
   })
   return targets.find(({ exclusion }) => exclusion === undefined) ?? targets[0]
 }

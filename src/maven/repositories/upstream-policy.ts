@@ -14,8 +14,18 @@ export function reasonNotToRequest(
   if (kind !== undefined && proxy.versions !== 'any' && proxy.versions !== kind) {
     return `it serves ${proxy.versions} versions only`
   }
+  return (
+    reasonToExcludeGroup(proxy, layout) ??
+    (exclusiveElsewhere(proxy, layout) && 'the groupId is exclusive to another proxy')
+  )
+}
+
+/** Returns the reason, as a clause, why `allow` or `deny` excludes the path, also from the cache. */
+export function reasonToExcludeGroup(
+  proxy: Pick<ProxyRepository, 'allow' | 'deny'>,
+  layout: { readonly artifactDirectory: string },
+): string | undefined {
   if (isBelow(proxy.deny, layout)) return "the groupId is on the proxy's deny list"
-  if (exclusiveElsewhere(proxy, layout)) return 'the groupId is exclusive to another proxy'
   const isAllowed = proxy.allow.length === 0 || isBelow(proxy.allow, layout)
   return isAllowed ? undefined : "the groupId is not on the proxy's allow list"
 }

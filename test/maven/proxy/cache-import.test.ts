@@ -34,6 +34,15 @@ async function importCopy(path: string, body: string, sums = {}, repository = 'c
   return { is: stored.ok ? stored.value.outcome : stored.error.kind, isRead }
 }
 
+test('deny also hides an imported copy, which a repeated import leaves unchanged', async () => {
+  expect((await importCopy(POM, '<project></project>')).is).toBe('created')
+  const central = proxySettings({ url: 'https://upstream.example/maven2', deny: ['org.lib'] })
+  proxy.restart({ central })
+  expect(await proxy.get(POM)).toBe('not-found')
+  cacheImport = new CacheImport({ ...proxy, ...proxy.core, uploadBytesMax: 1_000_000 })
+  expect((await importCopy(POM, '<project></project>')).is).toBe('unchanged')
+})
+
 test('a file that somebody else fetched is served without asking its server', async () => {
   const sums = { sha1: hash('sha1', '<project/>') }
   expect(await importCopy(POM, '<project/>', sums)).toEqual({ is: 'created', isRead: true })

@@ -120,6 +120,8 @@ test('a rule also holds for copies that a redirect has brought before it was set
   expect(await group.run(group.pom(LIB, '1'))).toBe('blocked')
   group.restart({ central: { minAgeExempt: [`${LIB}:1`] } })
   expect(await group.run(group.pom(LIB, '1'))).toBe('central')
+  group.restart({ central: { minAge: undefined, deny: ['org.lib'] } })
+  expect(await group.run(group.pom(LIB, '1'))).toBe('not-found')
 })
 
 test('a version that is too new is not listed for a later upstream either', async () => {

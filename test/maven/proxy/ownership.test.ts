@@ -47,6 +47,26 @@ test('a higher version that somebody publishes elsewhere gets into no build', as
   expect(await proxy.get(pomOf(EVIL, '99.0'))).toBe('evil')
 })
 
+test.each([{ deny: ['org.lib'] }, { allow: ['com.acmeevil'] }])(
+  'a copy is not served while %j excludes it',
+  async (rule) => {
+    const [excluded, other] = [pomOf(LIB, '1'), pomOf(EVIL, '1')]
+    for (const path of [excluded, other]) {
+      proxy.remotes.answer(path, file(POM))
+      expect(await proxy.get(path)).toBe(POM)
+    }
+    proxy.asked()
+    proxy.restart({ central: proxySettings({ url: 'https://upstream.example/maven2', ...rule }) })
+    expect(await proxy.get(excluded)).toBe('not-found')
+    expect(await proxy.get(`${excluded}.sha1`)).toBe('not-found')
+    expect(await proxy.get(excluded, 'central')).toBe('withheld')
+    expect(await proxy.get(other)).toBe(POM)
+    proxy.restart()
+    expect(await proxy.get(excluded)).toBe(POM)
+    expect(proxy.asked()).toEqual([])
+  },
+)
+
 test('a group that was used before something was deployed to it is shared', async () => {
   proxy.remotes.answer(pomOf(LIB, '1.0'), file(POM))
   proxy.remotes.answer(pomOf('org/lib/other', '1.0'), file(POM))

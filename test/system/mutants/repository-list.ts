@@ -89,7 +89,7 @@ export const REPOSITORY_MUTANTS: readonly Mutant[] = [
   mutant(
     'repository: serve the fetched copies of private groups',
     'src/maven/policy/download-policy.ts',
-    'if (!isFetched(record))',
-    'if (isFetched(record))',
+    'isImported = !isFetched(record)',
+    'isImported = isFetched(record)',
   ),
 ]

@@ -256,7 +256,7 @@ export class ClassPaths {
     const isWithheld = (file: VersionFile) =>
       role === 'new'
         ? blockOnFile(policy, file)
-        : policy.restrictionOnCopy(file.layout, file.stored.record)
+        : policy.restrictionOnCopy(file.repository, file.layout, file.stored.record)
     if (file === undefined || isWithheld(file)) {
       const mayBeHidden = !this.#files.scope.principal.may('read')
       const absence = mayBeHidden ? 'is not stored, or you may not read it' : 'is not stored'

@@ -60,7 +60,10 @@ export const ADMISSION_RULES = {
       site.log(file.by, 'import', addressOf(file))
     }
     // The same bytes turn a stopped copy into one that an administrator has brought.
-    const again = copy && isStopped(site, copy) ? { answer: 200, effect } : { answer: 200 }
+    const again =
+      copy && copy.by === undefined && isStopped(site, copy)
+        ? { answer: 200, effect }
+        : { answer: 200 }
     return unless(refusals, copy ? again : { answer: 201, effect })
   },
 
