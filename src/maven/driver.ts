@@ -25,6 +25,7 @@ import { findingMethods } from './advisories/findings/finding-admin.ts'
 import { dependencyTreeMethod } from './advisories/library/tree-admin.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
 import { compareMethods } from './compare/compare-admin.ts'
+import { withDiagnosis } from './diagnosis/method.ts'
 import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod, confirmRules } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findDependents } from './lifecycle/deletion/dependents.ts'
@@ -72,7 +73,7 @@ const registry = () => active().registry
 export const slice = defineSlice({
   settings,
 
-  admin: [
+  admin: withDiagnosis(core, [
     ...admin.methods,
     ...trashMethods(core, {
       findModules: findModulesToDelete,
@@ -114,7 +115,7 @@ export const slice = defineSlice({
     defineAdminMethod(listPublicProxies, async (_, { principal }) =>
       ok(publicProxies(core().repositories, principal)),
     ),
-  ],
+  ]),
 
   methods: {
     deploy: defineMethod(

@@ -24,6 +24,8 @@ export {
   defaultPluginsOf,
   ProjectNeeds,
 } from './dependencies/project/project-needs.ts'
+export { collectFacts, explainInputOf, type LookUp } from './diagnosis/facts.ts'
+export { reasonsFor } from './diagnosis/reasons.ts'
 export { isArchetypeCatalog } from './model/archetype-catalog.ts'
 export {
   CHECKSUM_ALGORITHMS,

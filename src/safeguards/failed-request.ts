@@ -1,5 +1,6 @@
 /** A build's failed request, and how to read its subject from a URL or coordinates. */
 
+import type { DiagnosedRequest } from '../api-types/diagnosis.ts'
 import { decodePath } from '../base/text.ts'
 import { rangeOf } from '../maven/dependencies/index.ts'
 import {
@@ -10,42 +11,26 @@ import {
   readLayout,
 } from '../maven/model/index.ts'
 
-export type BuildTool = 'Maven' | 'Gradle' | 'sbt'
+export type BuildTool = NonNullable<DiagnosedRequest['tool']>
+
+export type Subject = Pick<
+  DiagnosedRequest,
+  'groupId' | 'artifactId' | 'version' | 'range' | 'path'
+>
 
 /** What a log says about a failure, apart from its artifact. */
-export type BuildFailure = {
-  readonly tool?: BuildTool | undefined
-  readonly repository?: string | undefined
-  /** The host and port of the URL, without its credentials. */
-  readonly host?: string | undefined
-  readonly isDeploy: boolean
-  readonly status?: number | undefined
-  /** A failure without a status, or one that the tool has remembered from an earlier build. */
-  readonly fault?: 'transfer' | 'offline' | 'unreadable' | 'cached' | 'login-loop' | undefined
-  /** The server's reason for the status, or the tool's reason for the fault. */
-  readonly quote?: string | undefined
+export type BuildFailure = Omit<DiagnosedRequest, keyof Subject> & {
+  /** A failure without a status. `quote` is then the tool's reason. */
+  readonly fault?: 'transfer' | 'offline' | 'unreadable' | 'login-loop' | undefined
   /** Who was denied, if the text includes the server's reason for a 403. */
   readonly denied?: DeniedSender | undefined
+  /** Maven's id of the repository or mirror. */
+  readonly serverId?: string | undefined
+  /** Whether Maven warned that it has credentials for `serverId`, but not for this host. */
+  readonly isOtherOrigin?: boolean | undefined
 }
 
-export type Subject = {
-  readonly groupId: string
-  readonly artifactId: string
-  /** Requested version. Undefined for a version range, and for a request for the version list. */
-  readonly version?: string | undefined
-  /** A version that is not fixed, such as `[1,2)`, `1.+` or `RELEASE`. */
-  readonly range?: string | undefined
-  /** The file's path in the repository, if the text identifies a file. */
-  readonly path?: string | undefined
-}
-
-export type FailedRequest = BuildFailure &
-  Subject & {
-    /** Whether the artifact has the groupId and version of the project that needs it. */
-    readonly isSibling?: boolean
-    /** The first POM that the build could not read, which may be what needs the artifact. */
-    readonly neededBy?: string | undefined
-  }
+export type FailedRequest = BuildFailure & Subject
 
 export type DeniedSender = {
   /** A cluster token's name, `user:<name>` or `trust:<rule>`. */
@@ -64,7 +49,7 @@ const VERSION_DIRECTORY = /^(.+)\/([^/]+)\/(\d[^/]*)\/?$/
 export function parseRequestUrl(text: string) {
   const url = URL.canParse(text) ? new URL(text) : undefined
   const [, repository, path = ''] = REPOSITORY_PATH.exec(url?.pathname ?? '') ?? []
-  return { host: url?.host, repository, subject: parsePathSubject(decodePath(path)) }
+  return { host: url?.host, repository, path, subject: parsePathSubject(decodePath(path)) }
 }
 
 /** Extracts the coordinates from the path of a file or of a version directory. */

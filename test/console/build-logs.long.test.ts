@@ -29,11 +29,11 @@ beforeAll(async () => {
 const CAUSES = {
   blocked: /com.acme:old:1.0 is blocked \(leaks\)/,
   'bom-deleted': /admin deleted com.acme:bom:1.0/,
-  conflict: /admin already deployed tax-1.0|answered 409/,
+  conflict: /admin already deployed tax-1.0/,
   deleted: /admin deleted com.acme:oldlib:1.0/,
   'denied-token': /The token narrow was not allowed|the token 'narrow' has no permission/,
   'failed-range': /public has com.acme:sdk 1.0, but no usable version in \[2,3\)/,
-  'limited-token': /the build's token is not valid or may not read it/,
+  'limited-token': /the build's token may not read it/,
   'missing-classifier': /has no file of type jar with classifier linux. It has: jar, pom/,
   'missing-plugin': /gradle.plugin:1.0 is not in public/,
   'missing-type': /has no file of type zip/,
@@ -44,12 +44,12 @@ const CAUSES = {
   'parent-deleted': /admin deleted com.acme:acme-parent:1/,
   revoked: /token was revoked/,
   'snapshot-in-releases': /answered 400: .*accepts release versions only/,
-  unknown: /The cause is in the build/,
+  unknown: /The build stopped at this error/,
   typo: /is not in public.*did you mean sdk\?/,
   'unknown-repository': /maven-public does not exist, or you|no repository .maven-public/,
   'unseen-range': /The server has com.acme:money 1.0, but .* token is not valid/,
   'upstream-down': /answered 503/,
-  'wrong-path': /The server has com.acme:sdk:1.0, but the log shows no request to it/,
+  'wrong-path': /The server has com.acme:sdk:1.0, but the build asked .* not a repository/,
 }
 
 function knownLogs() {

@@ -85,20 +85,23 @@ test.each([
 test.each([
   "Could not find goal 'x' in plugin org.acme:my-plugin:1 among available goals",
   'Could not find the selected project in the reactor: com.acme:app',
-  'Could not find artifact com.sun:tools:jar:1.8 at specified path /lib/tools.jar',
   'ApiTest.get Server returned HTTP response code: 500 for URL: http://localhost:1/api',
 ])('"%s" is no failure of a repository', (error) => {
   const log = readBuildLog(`[ERROR] ${error}`)
   expect(log.requests).toEqual([])
-  expect(explainWithoutArtifact(log)).toContain(`not known here. The build says: “${error}”`)
+  expect(explainWithoutArtifact(log)).toContain(`“${error}” The log names no failed download`)
 })
 
 test.each([
   [`${GOAL}\n[ERROR] Could not resolve version conflict among [a]`, 'dependencyManagement'],
   ["What went wrong:\n> Dependency verification failed for 'x'", 'Check the file before'],
-  ["What went wrong:\nExecution failed for task ':lint'.\n> Exit 1", 'not in the repository'],
-  ['[ERROR] Failed to execute goal a:enforcer:1:enforce: Banned', 'not in the repository'],
-  ['[ERROR] Failed to execute goal a:b:1:go: cannot download x', 'not known here'],
+  ["What went wrong:\nExecution failed for task ':lint'.\n> Exit 1", 'error: “Exit 1”'],
+  ['[ERROR] Failed to execute goal a:b:1:go (x) on project p: Banned -> [Help 1]', '“Banned”'],
+  [`${GOAL}\n[ERROR] Could not find artifact a:tools:jar:1 at specified path /t`, 'scope system'],
+  [`[ERROR] Invalid Collect Request: null -> [a:b:jar:\${os}:1]`, 'property is not defined'],
+  ['[ERROR] Compilation failure\n[ERROR] release version 99 not supported', 'newer Java'],
+  ['[ERROR] A test failed, which is ignored\n[INFO] BUILD SUCCESS', 'succeeded'],
+  ['$ ./gradlew\nERROR: JAVA_HOME is not set', '“JAVA_HOME is not set”'],
 ])('%s is explained by "%s"', (log, text) => {
   expect(explainWithoutArtifact(readBuildLog(log))).toContain(text)
 })
@@ -127,20 +130,43 @@ test.each([
 test.each([
   [{ fault: 'unreadable', quote: 'Already seen doctype' }, 'a web page'],
   [{ fault: 'transfer', quote: 'PKIX path building failed' }, 'truststore'],
+  [{ fault: 'transfer', quote: 'PKIX path validation failed: validity check failed' }, 'expired'],
+  [{ fault: 'transfer', host: 'h', quote: 'Connect to p:3128 failed' }, 'HTTP proxy settings'],
+  [{ fault: 'transfer', host: 'h', quote: 'Connect to h:443: Connection refused' }, 'Nothing acc'],
+  [{ fault: 'offline', isCached: true, tool: 'Maven' }, 'repeats an earlier failure'],
+  [{ status: 502 }, 'proxy or gateway'],
+  [{ status: 401, serverId: 'remote-repository' }, '-DrepositoryId'],
+  [{ status: 401, serverId: 'a', isOtherOrigin: true }, 'for another address'],
+  [{ status: 409, version: 'unspecified' }, 'Set its version'],
+  [{ status: 404, version: '$v', tool: 'Gradle' }, 'double quotes'],
 ])('%j has advice of its own', (failure, text) => {
   expect(explainFromLog(failure)).toContain(text)
 })
 
 test('an unresolved property is traced to the POM that has it', () => {
   const log = `[ERROR] Failed to read artifact descriptor for g:flat:jar:1: Could not find artifact g:parent:pom:\${revision}`
-  expect(explainFromLog(readBuildLog(log).requests[0])).toMatch(
-    /^g:flat:jar:1 was published with an/,
-  )
+  expect(explainFromLog(readBuildLog(log).requests[0])).toMatch(/^g:flat:1 was published with/)
 })
 
-test('a missing class is traced to a warning, as a guess', () => {
-  const log = '[WARNING] The POM for a:b:jar:1 is missing\n[ERROR] A.java: package b does not exist'
-  expect(explainWithoutArtifact(readBuildLog(log))).toMatch(/may follow from .*a:b:jar:1/)
+test.each([
+  ["root project 'app'", undefined],
+  ["root project 'app' > g:lib:1", 'g:lib:1'],
+])('what is required by %s is needed by %s', (path, neededBy) => {
+  const log = gradle(`> Could not find g:a:1.\n  Required by:\n    ${path}`)
+  expect(readBuildLog(log).requests).toMatchObject([{ neededBy }])
+})
+
+test("a URL with more after the repository's name is no repository", () => {
+  const { requests } = readBuildLog(`[ERROR] Could not find artifact g:a:jar:1 in a (${PUBLIC}/m2)`)
+  expect(requests).toMatchObject([{ host: 'repo.test', repository: undefined }])
+})
+
+test.each([
+  ['package b does not exist', 1],
+  ['incompatible types', 0],
+])('for "%s", %i warnings about POMs are shown', (error, count) => {
+  const log = `[WARNING] The POM for a:b:jar:1 is missing\n[ERROR] A.java: ${error}`
+  expect(readBuildLog(log).notes).toHaveLength(count)
 })
 
 test("a request has the server's whole detail, and knows a module of its own build", () => {
@@ -197,16 +223,16 @@ const EXPLANATIONS = {
   'no-connection': /^The request to repo.test failed without an HTTP status/,
   'no-token': /^The build sent no token, or a token that is not valid/,
   offline: /ran offline/,
-  'prefix-401': /^The build's token was revoked/,
-  revoked: /^The build's token was revoked.* Create a new token/,
-  'snapshot-401': /^The build's token was revoked, or was copied wrongly/,
+  'prefix-401': /token was revoked/,
+  revoked: /token was revoked.* Create a new token/,
+  'snapshot-401': /token was revoked, was copied wrongly/,
   success: /^The build in this log succeeded/,
   'token-needed': /^The build sent no token\./,
   unauthorized: /^The build sent no token, or a token that is not valid/,
   unknown:
-    /^The code does not compile.*Compilation fail(?!.*POM)|^The cause is in the build.*Unable to find a/,
+    /^The code does not compile.*(?:find symbol|Compilation failed)|“Unable to find a variant/,
   'unknown-prefix': /^Maven knows no plugin with this prefix/,
-  'wrong-token': /^The build's token is probably not valid/,
+  'wrong-token': /^Java gave up.*token is not valid/,
 }
 
 const OWN_WORDS = {

@@ -1,4 +1,5 @@
 /** Reads what an error says about requests, such as "Could not GET 'URL'. Received status 403". */
+import { formatGa } from '../../maven/model/index.ts'
 import {
   type BuildFailure,
   type BuildTool,
@@ -29,7 +30,7 @@ const NOT_FOUND = [
 const OTHER = [
   'Could not ',
   'Failure to transfer',
-  'Failed to list',
+  'Failed to (?:list|read artifact)',
   'Unable to load',
   'No cached ',
   'Cannot access ',
@@ -71,6 +72,12 @@ const FAULT_REASON = /(?:\): |Caught )(.+?)(?: ->| while downloading| and '| @ |
 const DEPLOY =
   /Failed to (?:deploy|publish|retrieve remote meta)|(?:not|:) PUT |\((?:\S+ \/ )?publish\w*\)/
 
+/** Limit on a quoted answer. The server's longest are about half as long. */
+const QUOTE_LENGTH_MAX = 1_500
+
+/** Matches the wrapper of a failure that arose while the tool read a library's POM. */
+const READING_POM = /^(?:Failed to read artifact|Could not parse POM)/
+
 /** Match the server's reasons for a 403. A build's log has only their text. */
 const DENIED_TOKEN = /the token '(\S{1,262})' (?:has no permission|may not|is not allowed)/i
 const LIMITED_TOKEN = /the token '([\w-]{1,63})' ([\w ]{1,50}), although (\S{1,256}) may /
@@ -78,25 +85,41 @@ const LIMITED_TOKEN = /the token '([\w-]{1,63})' ([\w ]{1,50}), although (\S{1,2
 export function readMentions(error: string, tool: BuildTool | undefined): Mention[] {
   const isDeploy = DEPLOY.test(error)
   const [, ...statements] = ` ${error}`.split(BEFORE_STATEMENT)
+  const isRepeated = /failed to transfer from \S+ during a previous/.test(error)
   let latest: Subject | undefined
+  let dependent: Subject | undefined
   return statements.flatMap((statement) => {
     // The server's answer may name other artifacts and URLs.
     const [head = ''] = statement.split(/\n|title=|from server|reason ?phrase|\[Help/i, 1)
     const named = readCoordinates(head)
+    const [, requiredBy] = /Required by:\n.*?(\S*)$/m.exec(statement) ?? []
+    if (requiredBy !== undefined) dependent = readCoordinates(requiredBy)
     latest = named ?? latest
+    if (READING_POM.test(statement)) dependent = latest
     const outcome = readOutcome(statement)
     if (outcome === undefined) return []
     const hasUrlsBelow = /Searched in the following|destination: /.test(statement)
+    const serverId = /(?:from\/to|in) (\S+) \(http/.exec(head)?.[1]
     return ((hasUrlsBelow ? statement : head).match(URLS) ?? ['']).map((url) => {
-      const { subject: inUrl, ...place } = parseRequestUrl(url)
+      const { subject: inUrl, path, host, repository } = parseRequestUrl(url)
       const isAboutLatest = url
         ? url.includes(`/${latest?.artifactId}/`)
         : outcome.fault === 'offline'
       const known = named ?? (isAboutLatest ? latest : undefined)
       const subject = known ? { ...known, path: known.path ?? inUrl?.path } : inUrl
-      return { failure: { tool, isDeploy, ...place, ...outcome }, subject }
+      // The URL in the build has more after the repository's name.
+      const isStray = known && path && !path.replaceAll('/', '.').startsWith(known.groupId)
+      const isOwnPom = dependent?.artifactId === subject?.artifactId
+      const neededBy = dependent?.version && !isOwnPom ? nameOf(dependent) : undefined
+      const place = { host, repository: isStray ? undefined : repository, serverId }
+      const failure = { tool, isDeploy, neededBy, ...place, ...outcome }
+      return { failure: { isCached: isRepeated && outcome.status !== 404, ...failure }, subject }
     })
   })
+}
+
+export function nameOf(subject: Subject | undefined): string | undefined {
+  return subject && `${formatGa(subject)}:${subject.version ?? ''}`
 }
 
 export function readCoordinates(text: string): Subject | undefined {
@@ -106,7 +129,7 @@ export function readCoordinates(text: string): Subject | undefined {
   return parseCoordinatesSubject(name.replace(/^([^[(]*)\)$/, '$1'))
 }
 
-export function readOutcome(statement: string): Omit<BuildFailure, 'isDeploy'> | undefined {
+export function readOutcome(statement: string): BuildFailure | undefined {
   const worded = WORDED_STATUSES.find(([, pattern]) => pattern.test(statement))?.[0]
   const status = worded ?? Number(STATUS.exec(statement)?.[1])
   if (!status) {
@@ -118,8 +141,8 @@ export function readOutcome(statement: string): Omit<BuildFailure, 'isDeploy'> |
   const answer = detail.startsWith(title) ? detail : `${title}. ${detail}`
   return {
     status,
-    fault: statement.includes('during a previous attempt') ? 'cached' : undefined,
-    quote: answer.replace(/[. ]+$/, '') || undefined,
+    ...(statement.includes('during a previous attempt') && { isCached: true }),
+    quote: answer.slice(0, QUOTE_LENGTH_MAX).replace(/[. ]+$/, '') || undefined,
     denied: status === 403 ? readDenied(statement) : undefined,
   }
 }

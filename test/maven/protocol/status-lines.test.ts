@@ -34,6 +34,11 @@ test.each([
   expect(await upload(shop, `${repository}/${pomPath(coordinates)}`)).toMatch(line)
 })
 
+test('an upload to a repository for administrators says that no grant helps', async () => {
+  const line = await upload(shop, `infra/${pomPath('com.shop:app:1')}`)
+  expect(line).toBe('403 Forbidden: only administrators may change this repository')
+})
+
 test('an upload to a group says where to deploy instead', async () => {
   const line = await upload(company.admin, `public/${pomPath('a:b:1')}`)
   expect(line).toBe('405 Read only: deploy to releases or snapshots')

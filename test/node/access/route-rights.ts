@@ -247,6 +247,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/test-upstream': ADMIN,
   'artifact-repo/reset-upstream': ADMIN,
   'artifact-repo/examine-part': ADMIN,
+  'artifact-repo/diagnose': READ_PART,
   'artifact-repo/explain': READ_PART,
   'artifact-repo/import-part': ADMIN,
   'artifact-repo/list-missing': READ,

@@ -121,6 +121,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     'dependencies',
     'guessing',
     'search',
+    'diagnosis',
     'advisories',
     'compare',
     'bundles',

@@ -21,8 +21,7 @@ const FOREIGN_TEXT = {
   // The reasons in scaling decisions that old releases have stored.
   'src/platform/autoscaler/scaling-policy.ts': 2,
   // The logs of Maven, Gradle and sbt.
-  'src/safeguards/build-log/advice.ts': 3,
-  'src/safeguards/build-log/errors.ts': 2,
+  'src/safeguards/build-log/errors.ts': 1,
   // Object stores.
   'src/storage/s3-client/advice.ts': 2,
 }

@@ -1,5 +1,4 @@
-import { browse, getArtifact } from '../../../api-types/catalog.ts'
-import { listTrash } from '../../../api-types/lifecycle.ts'
+import type { Reason } from '../../../api-types/diagnosis.ts'
 import { explainArtifact, refreshArtifact } from '../../../api-types/repositories.ts'
 import { RESOURCE_NAME } from '../../../base/names.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -7,8 +6,13 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import type { Server } from '../../../client/server.ts'
-import { formatGa } from '../../../maven/index.ts'
+import {
+  collectFacts,
+  explainInputOf,
+  formatGa,
+  type LookUp,
+  reasonsFor,
+} from '../../../maven/index.ts'
 import {
   describeUnknownRepository,
   explainFromLog,
@@ -16,16 +20,6 @@ import {
 } from '../../../safeguards/build-log/advice.ts'
 import { readBuildLog } from '../../../safeguards/build-log/read-log.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
-import {
-  DELETIONS_MAX,
-  directoryOf,
-  explainedName,
-  FILES_MAX,
-  groupDirectoryOf,
-  type Reason,
-  reasonsFor,
-  VERSIONS_MAX,
-} from '../../../safeguards/why.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const COORDINATES = /^([^:/\s]+):([^:/\s]+):([^:/\s]+)$/
@@ -42,22 +36,26 @@ export async function why(text: string, session: Session): CommandOutcome {
   const [first, ...others] = log.requests
   if (first === undefined) {
     const reason = explainWithoutArtifact(log)
-    if (reason !== undefined) return ok({ data: { reason }, text: plain(reason) })
+    const lines = [reason ?? '', ...log.excerpt, ...log.notes]
+    if (reason !== undefined) return ok({ data: { reason }, text: lines.map(plain).join('\n') })
     return err(badUsage(`"${text}" is not group:artifact:version, or the URL of a version's file`))
   }
   const explained = await explain(first, session)
-  if (!explained.ok || others.length === 0) return explained
+  if (!explained.ok) return explained
   const names = others.map((it) => [formatGa(it), it.version ?? it.range].filter(Boolean).join(':'))
-  const more = plain(`The build also failed for ${names.join(', ')}.`)
-  return ok({ ...explained.value, text: `${explained.value.text}\n${more}` })
+  const more = others[0] ? [`The build also failed for ${names.join(', ')}.`] : []
+  const notes = log.notes.map((note) => `The log also says: ${note}`)
+  const lines = [explained.value.text, ...[...more, ...notes].map(plain)]
+  return ok({ ...explained.value, text: lines.join('\n') })
 }
 
-async function explain(request: FailedRequest, session: Session): CommandOutcome {
+async function explain(logged: FailedRequest, session: Session): CommandOutcome {
   const { server } = session
-  const reason = explainFromLog(request)
+  const reason = explainFromLog(logged)
   if (reason !== undefined) return ok({ data: { reason }, text: plain(reason) })
-  const repository = session.repository ?? request.repository ?? 'public'
-  const input = { artifact: explainedName(request), repository, withErrors: true }
+  const request = { ...logged, repository: session.repository ?? logged.repository }
+  const input = explainInputOf(request)
+  const { repository } = input
   const source = await callRepository(server, explainArtifact, input)
   if (!source.ok) {
     const mayNotExist = source.error.statusCode === 403 && repository !== 'public'
@@ -65,8 +63,12 @@ async function explain(request: FailedRequest, session: Session): CommandOutcome
       ? err({ ...source.error, next: describeUnknownRepository(repository) })
       : source
   }
-  const traces = await findTraces(request, repository, server)
-  const lines = reasonsFor({ ...traces, source: source.value, request }).map(formatReason)
+  // The reasons are built here, because the previous release has no method `diagnose`.
+  const lookUp: LookUp = async (spec, input) => {
+    const result = await callRepository(server, spec, input)
+    return result.ok ? result.value : undefined
+  }
+  const lines = reasonsFor(await collectFacts(request, source.value, lookUp)).map(formatReason)
   return ok({ data: source.value, text: lines.map(plain).join('\n') })
 }
 
@@ -81,26 +83,6 @@ export async function refresh(artifact: string, { server }: Session): CommandOut
   if (!done.ok) return done
   const text = `The next build queries upstreams again for ${artifact}. Maven also caches failed lookups: run it with -U.`
   return ok({ data: done.value, text })
-}
-
-/** Looks for the files or versions in the trash and the repositories. Read errors are ignored. */
-async function findTraces(request: FailedRequest, repository: string, server: Server) {
-  const isVersion = request.version !== undefined
-  const artifact = isVersion ? explainedName(request) : formatGa(request)
-  const [trash, listing, group, details] = await Promise.all([
-    callRepository(server, listTrash, { target: artifact, limit: DELETIONS_MAX }),
-    callRepository(server, browse, { path: directoryOf(request), limit: FILES_MAX }),
-    callRepository(server, browse, { path: groupDirectoryOf(request), limit: FILES_MAX }),
-    isVersion
-      ? undefined
-      : callRepository(server, getArtifact, { artifact, repository, limit: VERSIONS_MAX }),
-  ])
-  return {
-    deletions: trash.ok ? trash.value.items : [],
-    files: listing.ok ? listing.value.entries : [],
-    neighbours: group.ok ? group.value.entries : [],
-    versions: details?.ok ? details.value.versions : [],
-  }
 }
 
 function formatReason(reason: Reason): string {

@@ -14,9 +14,6 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded, ProblemNotice } from '../../components/feedback.tsx'
 import { useRepositories } from '../repositories.tsx'
 import { DeniedSenderReasons } from './denied-sender.tsx'
-import { DeployFailure } from './deploy-failure.tsx'
-
-type Props = { readonly request: FailedRequest }
 
 /** Shows `children` only if the user can see the repository, which a 403 does not prove to exist. */
 export function IfRepositoryKnown({
@@ -39,16 +36,41 @@ export function IfRepositoryKnown({
   )
 }
 
-export function AccessReasons({ request }: Props) {
-  if (request.denied !== undefined) {
-    return <DeniedSenderReasons denied={request.denied} needed={neededFor(request)} />
+/** Explains a request that the log or the user's own permissions show to be denied. */
+export function useAccessReason(request: FailedRequest): ComponentChildren {
+  const { name, may, maySomewhere } = useSession()
+  const { groupId, artifactId, isDeploy, status, quote, denied } = request
+  const needed = neededFor(request)
+  if (denied) {
+    return (
+      <DeniedSenderReasons
+        denied={denied}
+        needed={{ ...needed, repository: request.repository, groupId: formatGa(request) }}
+      />
+    )
   }
-  return request.isDeploy ? <DeployAccess request={request} /> : <ReadAccess request={request} />
+  const isDenied = isDeploy
+    ? status === 403 && !quote && !may('deploy', { ...needed, artifactId })
+    : !maySomewhere('read', { groupId, artifactId })
+  return (
+    isDenied && (
+      <strong>
+        {name} has no permission to {describePermission(needed)}. If the build uses your token, ask
+        an administrator for a grant.
+      </strong>
+    )
+  )
 }
 
-function neededFor(request: FailedRequest): Permission {
-  const { isDeploy, repository } = request
-  return { action: isDeploy ? 'deploy' : 'read', repository, groupId: formatGa(request) }
+export function neededFor({
+  isDeploy,
+  groupId,
+  version = '',
+  repository,
+}: FailedRequest): Permission {
+  if (!isDeploy) return { action: 'read', groupId }
+  const usual = isSnapshot(version) ? 'snapshots' : 'releases'
+  return { action: 'deploy', repository: repository ?? usual, groupId }
 }
 
 type LogReasonProps = { readonly failure: BuildFailure | undefined; readonly text: string }
@@ -60,36 +82,6 @@ export function LogReason({ failure, text }: LogReasonProps) {
       <strong>{text}</strong>
       {(failure?.status === 401 || failure?.fault === 'login-loop') && <TokensButton />}
     </div>
-  )
-}
-
-function DeployAccess({ request }: Props) {
-  const { groupId, artifactId, version = '', status, quote } = request
-  const { repository = isSnapshot(version) ? 'snapshots' : 'releases' } = request
-  const { name, may } = useSession()
-  const needed = { action: 'deploy', repository, groupId } as const
-  const mayBeDenied = status === 403 && quote === undefined
-  if (mayBeDenied && !may('deploy', { repository, groupId, artifactId })) {
-    return (
-      <strong>
-        {name} has no permission to {describePermission(needed)}. Ask an administrator for a grant.
-      </strong>
-    )
-  }
-  return (
-    <DeployFailure request={request}>
-      {mayBeDenied && <LimitedTokens needed={needed} />}
-    </DeployFailure>
-  )
-}
-
-function ReadAccess({ request: { groupId, artifactId } }: Props) {
-  const { name, maySomewhere } = useSession()
-  if (maySomewhere('read', { groupId, artifactId })) return null
-  return (
-    <strong>
-      {name} has no permission to read {groupId}. Ask an administrator for a grant.
-    </strong>
   )
 }
 

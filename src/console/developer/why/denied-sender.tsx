@@ -11,7 +11,7 @@ import { href } from '../../location.ts'
 
 type Props = { readonly denied: DeniedSender; readonly needed: Permission }
 
-const RETRY = 'Run the build again. If that fails, the repository is only for administrators.'
+const RETRY = 'Run the build again.'
 
 /** Shows the denial. Only administrators and the sender see the sender's permissions. */
 export function DeniedSenderReasons({ denied: { name, token }, needed }: Props) {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
+import { retryAdvice } from '../../../api-types/diagnosis-text.ts'
 import type { refreshArtifact } from '../../../api-types/repositories.ts'
 import { artifactPath, formatGa, METADATA_FILE } from '../../../maven/model/index.ts'
-import { retryAdvice } from '../../../safeguards/build-log/advice.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import { callRepository, request as send } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'

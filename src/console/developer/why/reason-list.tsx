@@ -1,10 +1,10 @@
 /** Renders the reasons that `aether why` reports, each with a matching action. */
 import { type ComponentChildren, Fragment } from 'preact'
 import { Link } from 'wouter-preact'
+import type { Deletion, Reason } from '../../../api-types/diagnosis.ts'
+import { retryAdvice } from '../../../api-types/diagnosis-text.ts'
 import type { restoreFromTrash } from '../../../api-types/lifecycle.ts'
-import { retryAdvice } from '../../../safeguards/build-log/advice.ts'
 import type { BuildTool } from '../../../safeguards/failed-request.ts'
-import type { Deletion, Reason } from '../../../safeguards/why.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useAction } from '../../api/use-action.ts'

@@ -1,18 +1,26 @@
 /** Cards that explain why a build cannot download or deploy an artifact. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
+import type { Diagnosis, diagnoseRequest } from '../../../api-types/diagnosis.ts'
+import { DELETIONS_SHOWN_MAX, deletionReason } from '../../../api-types/diagnosis-text.ts'
+import type { listTrash } from '../../../api-types/lifecycle.ts'
 import { explainFromLog } from '../../../safeguards/build-log/advice.ts'
 import { readBuildLog } from '../../../safeguards/build-log/read-log.ts'
 import { type FailedRequest, parsePathSubject } from '../../../safeguards/failed-request.ts'
-import { DELETIONS_SHOWN_MAX, deletionReason } from '../../../safeguards/why.ts'
+import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
-import { AccessReasons, IfRepositoryKnown, LimitedTokens, LogReason } from './access-reasons.tsx'
+import {
+  IfRepositoryKnown,
+  LimitedTokens,
+  LogReason,
+  neededFor,
+  useAccessReason,
+} from './access-reasons.tsx'
 import { DownloadCheck } from './download-check.tsx'
-import { type Explanation, loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
 
 type ChangeProps = {
@@ -31,11 +39,15 @@ type WhyProps = ChangeProps & {
 
 export function WhyCard({ request, onChange, children }: WhyProps) {
   const { groupId, artifactId, version, isDeploy, repository = 'public' } = request
-  const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
+  const ownHosts = [location.host, new URL(useSession().publicUrl).host]
+  const isOtherHost = request.host !== undefined && !ownHosts.includes(request.host)
   const logReason = explainFromLog(request)
-  const hasDownloadReasons = mayRead && !isDeploy && !logReason && !request.denied
+  const accessReason = useAccessReason(request)
   const explanation = useLoad(
-    async (signal) => (hasDownloadReasons ? loadExplanation(request, signal) : undefined),
+    async (signal) =>
+      logReason || accessReason
+        ? undefined
+        : callRepository<typeof diagnoseRequest>('diagnose', { ...request, isOtherHost }, signal),
     [request],
   )
   const reload = () => {
@@ -44,11 +56,11 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
   }
   const isDeleted = explanation.value?.reasons.some(({ kind }) => kind === 'deleted')
   const coordinates = [groupId, artifactId, version ?? request.range].filter(Boolean).join(':')
-  const renderExplanation = ({ reasons, reachesUpstream, nearby }: Explanation) => (
+  const renderExplanation = ({ reasons, reachesUpstream, nearby }: Diagnosis) => (
     <>
       <ReasonList
         reasons={reasons}
-        versionHref={artifactHref(request, version)}
+        versionHref={artifactHref(request, version, isDeploy ? request.repository : undefined)}
         tool={request.tool}
         onRestored={reload}
       >
@@ -64,9 +76,9 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
         )}
       </ReasonList>
       {reasons.some(({ kind }) => kind === 'hidden') && (
-        <LimitedTokens needed={{ action: 'read', groupId }} />
+        <LimitedTokens needed={neededFor(request)} />
       )}
-      {(!isDeleted || reachesUpstream) && (
+      {!isDeploy && (!isDeleted || reachesUpstream) && (
         <DownloadCheck
           key={JSON.stringify(request)}
           request={request}
@@ -76,13 +88,8 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
       )}
     </>
   )
-  const serverReasons = (
-    <>
-      <AccessReasons request={request} />
-      {hasDownloadReasons && (
-        <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
-      )}
-    </>
+  const serverReasons = accessReason || (
+    <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
   )
   const checkedReasons =
     request.status === 403 && repository !== 'public' ? (
@@ -97,7 +104,7 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
           <p>
             <code>{coordinates}</code>
           </p>
-          <OtherHostNotice host={request.host} />
+          {isOtherHost && <OtherHostNotice host={request.host} />}
           {logReason ? <LogReason failure={request} text={logReason} /> : checkedReasons}
         </div>
       </Card>
@@ -107,8 +114,6 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
 }
 
 function OtherHostNotice({ host }: Pick<FailedRequest, 'host'>) {
-  const ownHosts = [location.host, new URL(useSession().publicUrl).host]
-  if (host === undefined || ownHosts.includes(host)) return null
   return (
     <Notice tone="warning">
       The request went to {host}. If that is another server, copy the{' '}
@@ -130,11 +135,12 @@ export function WhyForPath({ path, repository, onChange }: PathProps) {
 }
 
 function Deletions({ path, onChange }: ChangeProps & { readonly path: string }) {
-  const { value = [], reload } = useLoad(
-    (signal) => loadDeletions(path, DELETIONS_SHOWN_MAX, signal),
+  const input = { target: path, limit: DELETIONS_SHOWN_MAX }
+  const { value, reload } = useLoad(
+    (signal) => callRepository<typeof listTrash>('trash', input, signal),
     [path],
   )
-  if (value.length === 0) return null
+  if (!value?.items[0]) return null
   const onRestored = () => {
     reload()
     onChange?.()
@@ -142,7 +148,7 @@ function Deletions({ path, onChange }: ChangeProps & { readonly path: string }) 
   return (
     <Card title="In the trash">
       <div class="stack tight">
-        <ReasonList reasons={value.map(deletionReason)} onRestored={onRestored} />
+        <ReasonList reasons={value.items.map(deletionReason)} onRestored={onRestored} />
       </div>
     </Card>
   )

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { explainWithoutArtifact } from '../../../safeguards/build-log/advice.ts'
 import { type BuildLog, readBuildLog } from '../../../safeguards/build-log/read-log.ts'
+import { CodeBlock } from '../../components/code.tsx'
 import { FieldError } from '../../components/field-errors.ts'
 import { Form, type FormValues, TextArea } from '../../components/form.tsx'
 import { Card, Page } from '../../components/page.tsx'
@@ -12,7 +13,8 @@ const NO_ARTIFACT =
 
 /**
  * Renders a form that explains a pasted build error. A log may contain secrets, so the text is
- * parsed in the browser, and is neither sent to the server nor put in the browser history.
+ * parsed in the browser, and is neither sent to the server nor put in the browser history. The
+ * server gets only what the text says about each failed request.
  */
 export function WhyPage() {
   // The count is part of the cards' keys, so that submitting the same text again reloads the explanation.
@@ -23,6 +25,7 @@ export function WhyPage() {
     if (!log.requests[0] && !explainWithoutArtifact(log)) throw new FieldError('error', NO_ARTIFACT)
   }
   const reason = log && !log.requests[0] && explainWithoutArtifact(log)
+  const lines = log ? [...(reason && log.excerpt[1] ? log.excerpt : []), ...log.notes] : []
   return (
     <Page title="Build errors" description="Find out why a build cannot download or deploy.">
       <Card>
@@ -40,10 +43,11 @@ export function WhyPage() {
       {log?.requests.map((request, index) => (
         <WhyCard key={`${count} ${index}`} request={request} />
       ))}
-      {reason && (
+      {log && (reason || lines[0]) && (
         <Card title="What the log shows">
-          <div class="anywhere">
-            <LogReason failure={log.other} text={reason} />
+          <div class="stack tight anywhere">
+            {reason && <LogReason failure={log.other} text={reason} />}
+            {lines[0] && <CodeBlock text={lines.join('\n')} label="these lines" />}
           </div>
         </Card>
       )}

@@ -20,6 +20,12 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './group-id.ts'
 import { hasArtifactFiles } from './readable.ts'
 
+const ADMIN_ONLY: Refusal = {
+  kind: 'forbidden',
+  summary: 'only administrators may change this repository',
+  detail: 'It has the setting admin_only, which no grant overrides.',
+}
+
 /**
  * Returns the hosted repository if the principal may perform the action somewhere in it. Callers
  * must also check the path. An unknown name gives a permission error, so that names cannot be
@@ -39,7 +45,7 @@ export function findWritable(
     if (appliesToAllRepositories || principal.may(action)) return hosted
     return err(forbidden({ action, repository: name }))
   }
-  if (hosted.value.adminOnly && !principal.may('administer')) return err(forbidden())
+  if (hosted.value.adminOnly && !principal.may('administer')) return err(ADMIN_ONLY)
   if (maySomewhere(principal, action, { repository: hosted.value.name })) return hosted
   return err(forbidden({ action, repository: name }))
 }

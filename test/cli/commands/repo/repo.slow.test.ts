@@ -248,7 +248,7 @@ describe('where an artifact comes from', () => {
     expect((await why('org.why:lib')).stdout).toContain('org.why:lib 1.0')
     expect((await why('org.why')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
-    expect((await why('org.why:lib:3.0')).stdout).toMatch(/not search any upstream.*it is offline/s)
+    expect((await why('org.why:lib:3.0')).stdout).toMatch(/no upstream is queried.*it is offline/s)
     await repo('set', 'central', '--no-offline')
   })
 

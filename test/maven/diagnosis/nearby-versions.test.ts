@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nearbyVersions } from '../../src/console/developer/why/nearby-versions.ts'
+import { nearbyVersions } from '../../../src/maven/diagnosis/nearby-versions.ts'
 
 const VERSIONS = ['1.2.0', '1.8.0', '1.9.0', '1.11.0', '2.0.0', '2.1.1']
 

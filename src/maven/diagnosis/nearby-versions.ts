@@ -1,5 +1,5 @@
-import { nearest } from '../../../base/nearest.ts'
-import { sortVersions } from '../../../maven/model/index.ts'
+import { nearest } from '../../base/nearest.ts'
+import { sortVersions } from '../model/version.ts'
 
 /** Number of versions offered on each side of the missing one. More would not fit on a line. */
 const NEIGHBOURS = 2
