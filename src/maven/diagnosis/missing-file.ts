@@ -31,7 +31,7 @@ export function fileReasons({ source, files, deletions, request, packaging }: Fa
   }
   const isHosted = found?.url === undefined
   const types = [...new Set(stored.map(({ type }) => type))].join(', ')
-  const lack = `${artifact} has no ${isHosted ? '' : 'cached '}file of type ${wanted.type}. It has: ${types}.`
+  const lack = `${artifact} has no ${isHosted ? '' : 'cached '}file of type ${wanted.type}. ${isHosted ? 'It has' : 'Cached so far'}: ${types}.`
   return withDeletion(`${lack} ${adviseOn(wanted.type, packaging, isHosted)}`.trim())
 }
 
