@@ -5,14 +5,14 @@ import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { resolveClassPath } from '../../../src/maven/dependencies/class-path.ts'
 import { artifactPath } from '../../../src/maven/index.ts'
-import { SEED } from '../../support/fixture/seed.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { missingMaven, TESTED_NEWER_MAVENS } from '../../system/clients/maven.ts'
 import { ACTIVATIONS, expectedOf, profilesIn, projectsWith } from './activations.ts'
 import { type Project, pomOf, relocationTo, sourceOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
 
-const PROJECTS = 300
+const PROJECTS = rounds(100, 300)
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 const VERSIONS = ['1', '2', '3']
 
@@ -70,8 +70,14 @@ const universe = fc.record({
   ...Object.fromEntries(libraries),
 })
 
-/** Otherwise Maven 3.10 and 4 drop the dependencies of a version that a range forces on a nearer one. */
+/** Otherwise Maven 4 drops the dependencies of a version that a range forces on a nearer one. */
 const NO_SKIPPER = '-Daether.dependencyCollector.bf.skipper=false'
+
+/**
+ * The collector of Maven 3.9. With nested ranges, the breadth-first one of Maven 3.10 can resolve
+ * the same project differently from run to run.
+ */
+const DEPTH_FIRST = '-Daether.dependencyCollector.impl=df'
 
 const withMaven = test.skipIf(missingMaven() !== undefined)
 
@@ -95,11 +101,9 @@ withMaven.each(TESTED_NEWER_MAVENS)('Maven %s agrees on generated projects', asy
     const name = `${group}.u${at}:app:1`
     return [`u${at}`, pomOf(name, { ...projects[name], xml })]
   })
-  const { classPaths, output } = await classPathsOfMaven(
-    Object.fromEntries(poms),
-    version,
-    hasNewResolver ? [NO_SKIPPER] : [],
-  )
+  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms), version, [
+    isMaven4 ? NO_SKIPPER : DEPTH_FIRST,
+  ])
   // Maven refuses ranges that have no version in common.
   expect(Object.keys(classPaths).length, output).toBeGreaterThan(PROJECTS * 0.9)
   for (const [name, expected] of Object.entries(classPaths)) {
