@@ -1,8 +1,10 @@
 /** What 0.7.0 stored and later releases added, as the READMEs in `fixture/released-*` list it. */
+
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { text } from 'node:stream/consumers'
+import { gte } from 'semver'
 import { expect, test } from 'vitest'
 import { findRelease, releasedFile, releasedToken } from '../support/fixture/released.ts'
 import { Actor, pomPath } from './access/fixture.ts'
@@ -10,48 +12,44 @@ import { digestOf, openReleasedData, restoreReleasedBackup } from './released-sa
 
 const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0']
 
+/** The entry in the wanted list of 0.9.0. */
+const WANTED = 'org.other:lib:2.1'
+
 test.each(VERSIONS)('the data directory of %s opens whole with its settings', async (version) => {
-  const { admin, router } = await openReleasedData(version)
+  const { admin, router, httpsPort } = await openReleasedData(version)
   await expectWhole(admin, version)
+  if (gte(version, '0.10.0')) await expectSite(httpsPort, version)
+  const wanted = async () => JSON.stringify(await admin.json('mirror wanted'))
+  if (version === '0.9.0') await expect.poll(wanted).toContain(WANTED)
   const shop = async () => (await fetch(`${router}/shop/via`)).text()
   await expect.poll(shop, { timeout: 120_000 }).toContain('java 17')
   expect((await fetch(`${router}/stock/`)).status).toBe(404)
   await admin.ok('infra upgrade artifact-repo')
   await expectWhole(admin, version)
+  if (version === '0.9.0') expect(await wanted()).toContain(WANTED)
 })
 
 test.each(VERSIONS)('the backup of %s restores whole', async (version) => {
   await expectWhole(await restoreReleasedBackup(version), version)
 })
 
-test('the wanted list of 0.9.0 is kept, also by the upgraded repository', async () => {
-  const { admin } = await openReleasedData('0.9.0')
-  const wanted = async () => JSON.stringify(await admin.json('mirror wanted'))
-  await expect.poll(wanted).toContain('org.other:lib:2.1')
-  await admin.ok('infra upgrade artifact-repo')
-  expect(await wanted()).toContain('org.other:lib:2.1')
-})
-
-test.each(['0.10.0', '0.11.0', '0.12.0'])(
-  'the site of %s is served with its certificate',
-  async (version) => {
-    const { httpsPort: port } = await openReleasedData(version)
-    const headers = { host: 'site.corp.example' }
-    const visit = async () => {
-      const request = get({
-        host: '127.0.0.1',
-        port,
-        headers,
-        rejectUnauthorized: false,
-        agent: false,
-      })
-      const [response] = await once(request, 'response')
-      return [response.socket.getPeerCertificate().fingerprint256, await text(response)]
-    }
-    const fingerprint = readFileSync(releasedFile(version, 'site.fingerprint'), 'utf8')
-    await expect.poll(visit, { timeout: 120_000 }).toEqual([/=(\S+)/.exec(fingerprint)[1], 'site'])
-  },
-)
+/** Checks that the site is served with its stored certificate. */
+async function expectSite(port: number, version: string) {
+  const headers = { host: 'site.corp.example' }
+  const visit = async () => {
+    const request = get({
+      host: '127.0.0.1',
+      port,
+      headers,
+      rejectUnauthorized: false,
+      agent: false,
+    })
+    const [response] = await once(request, 'response')
+    return [response.socket.getPeerCertificate().fingerprint256, await text(response)]
+  }
+  const fingerprint = readFileSync(releasedFile(version, 'site.fingerprint'), 'utf8')
+  await expect.poll(visit, { timeout: 120_000 }).toEqual([/=(\S+)/.exec(fingerprint)[1], 'site'])
+}
 
 async function expectWhole(admin: Actor, version: string) {
   await expect.poll(() => admin.status(`public/${pomPath('com.partner:sdk:1.0')}`)).toBe(200)
@@ -65,7 +63,7 @@ async function expectWhole(admin: Actor, version: string) {
   expect(plan).toEqual({ changes: [] })
   expect((await admin.json('verify')).isIntact).toBe(true)
   if (version !== '0.7.0') await expectRawFileAndViewer(admin, version)
-  if (VERSIONS.indexOf(version) >= VERSIONS.indexOf('0.9.0')) {
+  if (gte(version, '0.9.0')) {
     await new Actor(admin.url, releasedToken(version, 'release')).ok('blueprint history shop')
   }
 }
