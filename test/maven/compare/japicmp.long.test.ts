@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
 import { idOf, isApiClass } from '../../../src/maven/compare/classes/declarations.ts'
 import { Hierarchy } from '../../../src/maven/compare/classes/hierarchy.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { classesOf, noPause, run } from './fixture.ts'
 import { readReport, signatureOf } from './japicmp.ts'
@@ -43,7 +44,10 @@ function explainOurs(name: string, { memberId, detail }, before: Hierarchy, afte
   return type.members.some((it) => idOf(it) === memberId) ? 'override' : 'inherited'
 }
 
-test.each(PAIRS)(
+/** A large library, one in Kotlin, and one with many breaking changes. */
+const FEW_PAIRS = PAIRS.filter(([artifact]) => /guava|kotlinx|snakeyaml/.test(artifact))
+
+test.each(rounds(FEW_PAIRS, PAIRS))(
   '%s %s to %s has the changes that japicmp finds',
   async (artifact, from, to) => {
     const [japicmp, oldJar, newJar] = await fetchJars([

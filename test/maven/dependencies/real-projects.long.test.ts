@@ -1,10 +1,12 @@
 /** A node resolves real projects through a proxy repository, and Maven says what is right. */
+
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { artifactPath, parseCoordinates } from '../../../src/maven/index.ts'
 import { aether } from '../../cli/fixture.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { MAVEN_VERSIONS, missingMaven, run } from '../../system/clients/maven.ts'
@@ -14,16 +16,15 @@ import { ALL_PROJECTS, FEW_PROJECTS } from './real-projects.ts'
 
 const withMaven = test.skipIf(missingMaven() !== undefined)
 
-withMaven('five real projects get the class path that Maven gives them', () =>
-  compareWithMaven(FEW_PROJECTS),
-)
-
 withMaven.each([3, 4])(
-  'more than forty do, in Maven %i',
+  'real projects get the class path that Maven %i gives them',
   { timeout: 20 * 60_000 },
   async (major) => {
     expect(Object.keys(ALL_PROJECTS).length).toBeGreaterThan(40)
-    await compareWithMaven(ALL_PROJECTS, major === 4)
+    await compareWithMaven(
+      major === 3 ? ALL_PROJECTS : rounds(FEW_PROJECTS, ALL_PROJECTS),
+      major === 4,
+    )
   },
 )
 

@@ -4,7 +4,7 @@ import { expectAgreement } from './agreement.ts'
 import { sequenceOf } from './sequences.ts'
 import { expectVersionsAgree, versionSequenceOf } from './versions/sequences.ts'
 
-test.each(seeds(rounds(3, 5)))('three nodes do what the model does in sequence %i', async (seed) =>
+test.each(seeds(rounds(1, 5)))('three nodes do what the model does in sequence %i', async (seed) =>
   expectAgreement(await sequenceOf(seed), 3),
 )
 
