@@ -161,7 +161,7 @@ test("an apply and a rollback do not replace a colleague's newer revision unseen
   await press(page, 'Roll back shop')
   await see(page, /Revision 2 \(.*com.run:mail:1/)
   await apply('shop', 'web:3')
-  await confirmOutdated(page, 'Revision 3 (com.run:web:2)')
+  await confirmOutdated(page, /Revision 3 \(.*com.run:web:2\)/)
   expect(await artifactsOf('shop')).toEqual(['com.run:web:3'])
   await checkPage(page, 'rollback-outdated')
   await confirm(page)
