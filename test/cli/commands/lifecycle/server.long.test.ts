@@ -124,20 +124,23 @@ test('what cleanup removed gives way when the disk runs short, but not a deletio
     disk.unmount()
   })
   const admin = new Admin(server.url, server.token!, '')
-  // Uploads are refused below 192 MiB, so these would not fit.
-  disk.fill(320e6)
-  await admin.send('PUT', jarPath('deleted'), bytesOf('deleted', 10e6))
+  await admin.deploy(jarPath('deleted'), bytesOf('deleted', 10e6))
   await admin.json('delete', 'com.acme:deleted')
   await admin.json('repo', 'set', 'releases', '--keep-versions', '1')
-  for (let version = 0; version < 16; version++) {
-    const put = () => admin.send('PUT', jarPath('big', `${version}`), bytesOf(`${version}`, 10e6))
-    await expect
-      .poll(() => put().then(({ status }) => status, String), { timeout: 60_000, interval: 1_000 })
-      .toBe(201)
-    await admin.json('repo', 'cleanup', 'releases')
+  for (const version of '01234567') {
+    await admin.deploy(jarPath('big', version), bytesOf(version, 10e6))
+    // Cleanup spares a new version without a POM.
+    await admin.deploy(jarPath('big', version).replace(/jar$/, 'pom'), Buffer.from('<project/>'))
   }
+  await admin.json('repo', 'cleanup', 'releases')
+  // Uploads are refused below 192 MiB, so this one needs room.
+  disk.fill(180e6)
+  const put = () => admin.send('PUT', jarPath('late'), bytesOf('late', 10e6))
+  await expect
+    .poll(() => put().then(({ status }) => status, String), { timeout: 60_000, interval: 1_000 })
+    .toBe(201)
   const names = (await admin.json('trash')).items.map(({ name }) => name)
   expect(names).toContain('com.acme:deleted:1')
   expect(names).not.toContain('com.acme:big:0')
-  expect((await admin.run('audit')).stdout).toContain('disk space is low')
+  await expect.poll(async () => (await admin.run('audit')).stdout).toMatch(/purge.*\bspace\b/)
 })
