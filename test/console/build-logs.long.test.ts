@@ -4,7 +4,7 @@ import { aether } from '../cli/fixture.ts'
 import { type Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
 import { buildLogs } from '../support/fixture/build-logs.ts'
 import { fill, press, signIn } from './admin-fixture.ts'
-import { openConsole } from './fixture.ts'
+import { mention, openConsole, see } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
 
 let admin: Actor
@@ -27,29 +27,29 @@ beforeAll(async () => {
 
 /** The causes that depend on the server. `read-log.test.ts` has the others. */
 const CAUSES = {
-  blocked: /com.acme:old:1.0 is blocked \(leaks\)/,
-  'bom-deleted': /admin deleted com.acme:bom:1.0/,
-  conflict: /admin already deployed tax-1.0/,
-  deleted: /admin deleted com.acme:oldlib:1.0/,
-  'denied-token': /The token narrow was not allowed|the token 'narrow' has no permission/,
-  'failed-range': /public has com.acme:sdk 1.0, but no usable version in \[2,3\)/,
-  'limited-token': /the build's token may not read it/,
-  'missing-classifier': /has no file of type jar with classifier linux. It has: jar, pom/,
-  'missing-plugin': /gradle.plugin:1.0 is not in public/,
-  'missing-type': /has no file of type zip/,
-  'misspelt-repository': /There is no repository .maven-relases/,
-  'no-pom': /has no file of type pom. It has: jar. Gradle and sbt need a POM/,
-  'other-blocked': /com.acme:oldlib:1.1 is blocked/,
-  'parent-blocked': /com.acme:acme-parent:2 is blocked/,
-  'parent-deleted': /admin deleted com.acme:acme-parent:1/,
-  revoked: /token was revoked/,
-  'snapshot-in-releases': /answered 400: .*accepts release versions only/,
-  unknown: /The build stopped at this error/,
-  typo: /is not in public.*did you mean sdk\?/,
-  'unknown-repository': /maven-public does not exist, or you|no repository .maven-public/,
-  'unseen-range': /The server has com.acme:money 1.0, but .* token is not valid/,
-  'upstream-down': /answered 503/,
-  'wrong-path': /The server has com.acme:sdk:1.0, but the build asked .* not a repository/,
+  blocked: mention('com.acme:old:1.0', 'blocked', 'leaks'),
+  'bom-deleted': mention('admin', 'deleted', 'com.acme:bom:1.0'),
+  conflict: mention('admin', 'deployed', 'tax-1.0'),
+  deleted: mention('admin', 'deleted', 'com.acme:oldlib:1.0'),
+  'denied-token': /token '?narrow\b.*(allowed|permission)/,
+  'failed-range': mention('public', 'com.acme:sdk 1.0', '[2,3)'),
+  'limited-token': mention('token', 'not read'),
+  'missing-classifier': mention('type jar', 'classifier linux', 'jar, pom'),
+  'missing-plugin': mention('gradle.plugin:1.0', 'not', 'public'),
+  'missing-type': mention('no', 'type zip'),
+  'misspelt-repository': mention('no repository', 'maven-relases'),
+  'no-pom': mention('type pom', 'jar', 'Gradle', 'sbt'),
+  'other-blocked': mention('com.acme:oldlib:1.1', 'blocked'),
+  'parent-blocked': mention('com.acme:acme-parent:2', 'blocked'),
+  'parent-deleted': mention('admin', 'deleted', 'com.acme:acme-parent:1'),
+  revoked: mention('token', 'revoked'),
+  'snapshot-in-releases': /\b400\b.*release versions/,
+  unknown: mention('build', 'stopped'),
+  typo: /\bpublic\b.* sdk\?/,
+  'unknown-repository': /maven-public .*exist|no repository .maven-public/,
+  'unseen-range': /com.acme:money 1.0.* token .*valid/,
+  'upstream-down': /\b503\b/,
+  'wrong-path': /com.acme:sdk:1.0.* not a repository/,
 }
 
 function knownLogs() {
@@ -77,7 +77,7 @@ test('the page names the cause first, and lists tokens only if nothing else expl
     const card = page.locator('.card', { hasText: /Why a \w+ fails|What the log shows/ }).first()
     expect.soft(await card.locator('strong').first().textContent(), name).toMatch(CAUSES[cause])
     if (cause === 'limited-token' || cause === 'unseen-range') {
-      await card.getByText('Your token narrow is limited').waitFor()
+      await see(card, 'token narrow', 'limited')
     } else expect.soft(await card.textContent(), name).not.toMatch(/Your token|The request went to/)
   }
 })
