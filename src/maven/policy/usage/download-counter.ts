@@ -100,13 +100,16 @@ export class DownloadCounter {
   }
 
   /**
-   * Reports whether a version may have been requested. It misses the requests that other nodes
-   * have not written yet.
+   * Reports whether a version may have been requested from this server. It misses the requests that
+   * other nodes have not written yet.
    */
   async mayBeUsed(key: VersionKey): Promise<boolean> {
     if (!(await this.flush())) return true
     const counts = await this.#store.of(key)
-    return !counts.ok || counts.value !== undefined
+    if (!counts.ok) return true
+    // An import records the last download from its source server, which has no count or user.
+    const { downloads, pomDownloads, users } = counts.value ?? NO_DOWNLOADS
+    return downloads + pomDownloads + users.length > 0
   }
 
   #recordUse(partitionKey: PartitionKey, version: string, user: string): Tally | undefined {

@@ -202,7 +202,11 @@ test('one release in two members is imported, unless a build has received the ot
   }
   const served = async (version: string) =>
     (await admin.get(`both/${pomPath(`com.twice:lib:${version}`)}`)).text
-  await admin.ok(`import ${treeOf(filesOf('1', 'archive', 'patched'))}`)
+  // A download from the source server does not count.
+  const attributes = `archive/.nexus/attributes/${pomPath('com.twice:lib:1')}`
+  const used = JSON.stringify({ 'storageItem-lastRequested': String(THEN_MS) })
+  await admin.ok(`import ${treeOf({ ...filesOf('1', 'archive'), [attributes]: used })}`)
+  await admin.ok(`import ${treeOf(filesOf('1', 'patched'))}`)
   expect(await served('1')).toContain('patched')
 
   await admin.ok(`import ${treeOf(filesOf('2', 'archive'))}`)
