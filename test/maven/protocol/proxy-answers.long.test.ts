@@ -144,7 +144,7 @@ test.each(NAMES)('the other server %s', async (name) => {
   expect(answer.status).toBe(status === 404 || isSkipped ? 200 : status)
   const direct = await client.get(`r${index}/${file}`)
   expect(direct.status).toBe(status)
-  if (status !== 404) expect(detailOf(direct)).toContain(upstream.url)
+  if (status !== 404) expect(detailOf(direct)).toContain(`${new URL(upstream.url).origin}/...`)
   if (status === 503) expect(Number(direct.headers['retry-after'])).toBeLessThanOrEqual(60)
 
   upstream.answer(`r${index}/${metadata}`, reply)
