@@ -4,28 +4,23 @@ import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
-import { beforeAll, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
 import { LEASE_MS } from '../../../src/platform/agent/workloads.ts'
 import { RawClient } from '../../cache/redis/place.ts'
-import { sharedSite } from './shared-site.ts'
-import { NODES, until } from './site.ts'
+import { NODES, Site, until } from './site.ts'
 
-const site = sharedSite()
+let site: Site
 
-/** Each test has a blueprint of its own, and with it its own caches. */
-let shop: string
-let count = 0
-
-beforeAll(async () => {
+beforeEach(async () => {
+  site = await Site.open()
   expect(await site.run(['infra', 'install', 'caching'])).toMatchObject({ exitCode: 0 })
 })
-beforeEach(() => {
-  shop = `shop-${++count}`
-})
+
+afterEach(() => site?.close())
 
 async function apply(caches = ''): Promise<void> {
-  const blueprint = `[blueprint]\nname = "${shop}"\nrequires = ["caching"]\n[slices]\n${caches}`
+  const blueprint = `[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n${caches}`
   writeFileSync(join(site.directory, 'shop.toml'), blueprint)
   const { exitCode, stderr } = await site.run(['blueprint', 'apply', 'shop.toml'])
   expect(exitCode, stderr).toBe(0)
@@ -44,7 +39,7 @@ async function open(node: string, cache: string, settings = {}): Promise<RawClie
   await until(async () => {
     client?.socket.destroy()
     client = new RawClient(connect(port, host))
-    if ((await client.ask('auth', shop, password)) !== '+OK') return false
+    if ((await client.ask('auth', 'shop', password)) !== '+OK') return false
     const opened = await client.ask('aether.open', cache, JSON.stringify(settings), 'a:shop', '1')
     return opened === '+OK' && (await client.ask('select', cache)) === '+OK'
   })
@@ -68,9 +63,8 @@ const journals = () => files().filter((name) => !name.includes('.'))
 
 test('calls reach whole and partitioned caches through every node', async () => {
   await apply('[caches.pages]\npartitioned = true\nwrite_quorum = 2')
-  for (const node of NODES) await open(node, '0')
   const call = (at, method, input) =>
-    site.run(['call', `${shop}/caching`, method, JSON.stringify(input)], { at })
+    site.run(['call', 'shop/caching', method, JSON.stringify(input)], { at })
   for (const cache of ['prices', 'pages']) {
     for (const key of NODES) {
       expect(await call(key, 'put', { cache, key, value: key })).toMatchObject({ stderr: '' })
@@ -87,7 +81,7 @@ test('three nodes are one Redis with the settings of the blueprint', async () =>
   await write(await open('n3', '5'), 'set', 'session', 'ann')
   await apply('[caches]\nreplicas = 3\nwrite_quorum = 2\ndefault_ttl = "1h"\neviction = "none"\n')
   const [first, second] = ['n1', 'n2'].map(
-    (node) => new Redis({ ...addressOf(node), username: shop, db: 5 }),
+    (node) => new Redis({ ...addressOf(node), username: 'shop', db: 5 }),
   )
   try {
     await expect.poll(() => first.info('memory')).toContain('maxmemory_policy:noeviction')
@@ -97,7 +91,7 @@ test('three nodes are one Redis with the settings of the blueprint', async () =>
     await second.select(0)
     await expect.poll(() => second.flushall()).toBe('OK')
     expect(await first.dbsize()).toBe(0)
-    await expect(first.auth('shpo', addressOf('n1').password)).rejects.toThrow(shop)
+    await expect(first.auth('shpo', addressOf('n1').password)).rejects.toThrow(/available: shop/)
   } finally {
     for (const client of [first, second]) client.disconnect()
   }
@@ -108,7 +102,7 @@ test('a partitioned cache of the blueprint lies on all nodes, and outlives one',
   const cacheOn = (node: string) => {
     const { host, port, password } = addressOf(node)
     const identity = { artifact: 'com.acme:shop:1', digest: 'd1' }
-    return new SliceCache(`redis://${shop}:${password}@${host}:${port}`, 'pages', {}, identity)
+    return new SliceCache(`redis://shop:${password}@${host}:${port}`, 'pages', {}, identity)
   }
   const pages = new Map(Array.from({ length: 500 }, (_, at) => [`page ${at}`, at]))
   const [first, second] = [cacheOn('n1'), cacheOn('n2')]
@@ -127,12 +121,8 @@ test('a partitioned cache of the blueprint lies on all nodes, and outlives one',
       .toBeGreaterThan(5_000)
   }
   await expect
-    .poll(async () =>
-      (await list('n3')).caches.filter(
-        ({ name, entries }) => name.startsWith(`${shop}/`) && entries > 0,
-      ),
-    )
-    .toMatchObject([{ name: `${shop}/pages`, entries: 500, settings: { partitioned: true } }])
+    .poll(async () => (await list('n3')).caches.filter(({ entries }) => entries > 0))
+    .toMatchObject([{ name: 'shop/pages', entries: 500, settings: { partitioned: true } }])
   await site.switchOff('n1')
   await expect
     .poll(() => second.getMany([...pages.keys()]), { timeout: 60_000 })
@@ -168,14 +158,13 @@ test('a persistent cache outlives the power of all machines, and goes with the d
     expect(await client.ask('get', '499')).toBe('$9 value 499')
     expect(await (await open(node, 'plain')).ask('dbsize')).toBe(':0')
   }
-  expect((await site.run(['cache', 'list'])).stdout).toMatch(new RegExp(`${shop}/kept +500 `))
-  expect(await site.run(['blueprint', 'delete', shop, '--data'])).toMatchObject({ exitCode: 0 })
+  expect((await site.run(['cache', 'list'])).stdout).toMatch(/shop\/kept +500 /)
+  expect(await site.run(['blueprint', 'delete', 'shop', '--data'])).toMatchObject({ exitCode: 0 })
   await until(() => files().length === 0)
 })
 
 test('a node on which the port of the caches is taken is named until it is free', async () => {
   const { host, port } = addressOf('n2')
-  await site.switchOff('n2')
   const squatter = createServer().listen(port, host)
   const printed = async (...command: string[]) => (await site.run(command)).stdout
   const metrics = async () => {
@@ -183,7 +172,6 @@ test('a node on which the port of the caches is taken is named until it is free'
     return (await fetch(`${site.arena.node('n1').origin}/metrics`, { headers })).text()
   }
   try {
-    await site.restore()
     await apply()
     await until(async () => /ACTIVE.* n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
     expect(JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages).toEqual([
