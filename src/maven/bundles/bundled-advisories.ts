@@ -3,7 +3,6 @@
  * attribution.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import {
   ADVISORIES,
   type Frame,
@@ -11,6 +10,7 @@ import {
   type PartAdvisories,
 } from '../../bundle-format/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
+import { showSource } from '../advisories/osv/records.ts'
 import type { SetUpdate } from '../advisories/osv/set-update.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { readPieces } from '../store/content.ts'
@@ -43,12 +43,12 @@ export class BundledAdvisories {
     const read = await advisories.read()
     if (!read.ok) return read
     if (read.value.set === undefined) return ok(undefined)
-    const { archive, records, checkedMs, newestMs, attribution, source } = read.value.set.value
+    const { archive, records, checkedMs, newestMs, attribution } = read.value.set.value
     const isSent = await answers.hasAdvisories(site, round, archive.digest)
     if (!isSent.ok) return isSent
     if (isSent.value) return ok(undefined)
-    const shownSource = /^https?:/.test(source) ? showUpstreamUrl(source) : source
-    const origin = `${ADVISORIES} contains records in OSV format, unchanged from ${shownSource}.`
+    const source = showSource(read.value.set.value)
+    const origin = `${ADVISORIES} contains records in OSV format, unchanged from ${source}.`
     const notice = `${[origin, ...attribution].join('\n\n')}\n`
     const { digest: sha256, sizeBytes } = archive
     return ok({ sha256, sizeBytes, records, checkedMs, newestMs, notice })

@@ -3,6 +3,7 @@ import type { AdvisorySetStatus, Dismissal, Exemption } from '../../../api-types
 import { sha256Hex } from '../../../base/hash.ts'
 import { derivedFromEntries, type KeyedEntry, type Row } from '../../../base/parsed-entries.ts'
 import type { Revision, StoredBlob } from '../../../base/port.ts'
+import { showUpstreamUrl } from '../../../base/upstream-url.ts'
 
 export const PREFIX = 'advisories/'
 export const SET_KEY = `${PREFIX}set`
@@ -76,8 +77,14 @@ export function dismissalKey({ advisory, artifact }: Dismissal): string {
   return DISMISSAL_PREFIX + sha256Hex(`${advisory} ${artifact}`).slice(0, KEY_HASH_LENGTH)
 }
 
+/** Returns the source as any reader may see it. The path of a URL may contain a key. */
+export function showSource({ source }: SetRecord): string {
+  return /^https?:/i.test(source) ? showUpstreamUrl(source) : source
+}
+
 export function statusOf(set: SetRecord, download: DownloadRecord | undefined): AdvisorySetStatus {
-  const { records, source, updatedMs, checkedMs, newestMs, attribution } = set
+  const { records, updatedMs, checkedMs, newestMs, attribution } = set
+  const source = showSource(set)
   const isDaily = download?.isDaily ?? false
   const status = { records, source, updatedMs, checkedMs, newestMs, attribution, isDaily }
   if (download?.failure === undefined) return status

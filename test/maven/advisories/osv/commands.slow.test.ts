@@ -107,7 +107,7 @@ describe('an update', () => {
     const update = (...flags) => node.run('advisories', 'update', url, ...flags)
     onTestFinished(() => node.run('advisories', 'update', '--no-daily'))
     upstream.answer(path, { body, headers: { ETag: '"1"' } })
-    expect((await update('--daily')).stdout).toMatch(/10 advisories from \S+all.zip,.*every day/s)
+    expect((await update('--daily')).stdout).toMatch(/10 advisories from \S+\/\.{3},.*every day/s)
 
     upstream.answer(path, { status: 304 })
     expect((await update()).stdout).toMatch(/have not changed/)

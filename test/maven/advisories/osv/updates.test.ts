@@ -35,10 +35,11 @@ async function open() {
   return { store, pass, source, newNode, url: `${source.url}/all.zip` }
 }
 
-test("a bundle's notice names only the host of the source, whose path may have a key", async () => {
+test("the status and a bundle name only the source's host, since its path may have a key", async () => {
   const { store, newNode, url } = await open()
   const node = newNode()
-  await node.download.download({ url }, {})
+  const updated = await node.download.download({ url }, {})
+  expect(updated.value.advisories.source).toBe(`${new URL(url).origin}/...`)
   const bundled = new BundledAdvisories({ ...node, store, answers: new SiteAnswers(store) })
   const { notice } = (await bundled.unsent('plant', 1)).value
   expect(notice).toContain(`unchanged from ${new URL(url).origin}/...`)
