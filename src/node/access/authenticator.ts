@@ -48,6 +48,9 @@ export type AccessState = {
 /** Cache lifetime of a cluster token. Each new lookup records that the token was used. */
 const LOOKUP_INTERVAL_MS = 60_000
 
+/** Cache lifetime of an instance token on a connection. Its blueprint may be deleted meanwhile. */
+const INSTANCE_CONNECTION_MS = 2_000
+
 /** Size of the credential cache. Evicted tokens are simply verified again. */
 const CACHED_MAX = 10_000
 
@@ -157,8 +160,12 @@ export class Authenticator {
       return cached.principal
     }
     const credential = this.#lookUpHeader(header, nowMs)
-    if (credential !== undefined) this.#byConnection.set(connection, { ...credential, header })
-    return credential?.principal
+    if (credential === undefined) return undefined
+    const { principal } = credential
+    const validUntilMs =
+      principal.instanceOf === undefined ? credential.validUntilMs : nowMs + INSTANCE_CONNECTION_MS
+    this.#byConnection.set(connection, { principal, validUntilMs, header })
+    return principal
   }
 
   /** Verifies an `Authorization` header, which may contain a token or an imported password. */

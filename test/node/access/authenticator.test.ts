@@ -84,6 +84,20 @@ test('an instance is not refused for good before its node knows the key of its t
   expect(authenticator.authenticate(header, {})?.instanceOf).toBe('shop')
 })
 
+test("a deleted blueprint's token ends on the connection that has used it", () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: 1_000 })
+  onTestFinished(() => void vi.useRealTimers())
+  const authenticator = new Authenticator('none')
+  authenticator.setState({ tokens: TOKENS })
+  let key = new Uint8Array(32)
+  authenticator.useInstances({ ownerOf: (token) => verifyInstanceToken(() => key, token) })
+  const [header, connection] = [`Bearer ${makeInstanceToken(key, 'shop')}`, {}]
+  expect(authenticator.authenticate(header, connection)?.instanceOf).toBe('shop')
+  key = new Uint8Array(32).fill(1)
+  vi.setSystemTime(3_000)
+  expect(authenticator.authenticate(header, connection)).toBeUndefined()
+})
+
 test('a token expires on the connection that has used it', async () => {
   vi.useFakeTimers({ toFake: ['Date'], now: 1_000 })
   onTestFinished(() => void vi.useRealTimers())

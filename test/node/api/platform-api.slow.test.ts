@@ -240,7 +240,7 @@ test.each([
   await expect.poll(applyAgain).toBe(202)
   const after = await readCredentials()
   expect(after.map((it, index) => it === before[index])).toEqual([inherits, inherits, inherits])
-  expect(await tryOldToken()).toBe(inherits ? 200 : 401)
+  await expect.poll(tryOldToken).toBe(inherits ? 200 : 401)
   writeLog(2, 'of the second')
   const log = await readLog()
   expect([log.includes('of the first'), log.includes('of the second')]).toEqual([inherits, true])
