@@ -167,16 +167,18 @@ test('a node on which the port of the caches is taken is named until it is free'
   const { host, port } = addressOf('n2')
   const squatter = createServer().listen(port, host)
   const printed = async (...command: string[]) => (await site.run(command)).stdout
+  const outages = async () =>
+    JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages
   const metrics = async () => {
     const headers = site.arena.cluster.credentials
     return (await fetch(`${site.arena.node('n1').origin}/metrics`, { headers })).text()
   }
   try {
     await apply()
+    await expect
+      .poll(outages, { timeout: 120_000, interval: 500 })
+      .toEqual([{ service: 'caching', node: 'n2', reason: expect.any(String) }])
     await until(async () => /ACTIVE.* n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
-    expect(JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages).toEqual([
-      { service: 'caching', node: 'n2', reason: expect.any(String) },
-    ])
     expect(await metrics()).toContain('aether_service_up{service="caching",member="n2"} 0')
   } finally {
     squatter.close()
