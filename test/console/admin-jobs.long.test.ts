@@ -182,7 +182,7 @@ test('loads advisories, finds a CVE in a stage and by search, and blocks it', as
   await press(page, 'Load')
   await see(page, '1 advisory from all.zip')
   await submit(page, 'Load advisories', { URL: `${upstream.url}/all.zip` })
-  await see(page, `from ${upstream.url}`)
+  await see(page, `from ${new URL(upstream.url).origin}`)
 
   const shop = 'com.acme:shop:1.4'
   const { id, path } = await admin.json('stage open')

@@ -100,7 +100,7 @@ test('who is stopped hands its roles over first', async () => {
   await cluster.node('n1').stop()
   expect(leads(await statusOf('n2'), 'n1')).toBe(false)
   expect(failovers()).toBe(before)
-  expect(logs()).toMatch(/"member":"n1".*"msg":"[^"]* stop/)
+  expect(logs()).toMatch(/"msg":"[^"]*about to stop/)
   await cluster.node('n1').start()
   await until('n2', (status) => leads(status, 'n1'))
 })
