@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { InterleavingSequencer } from './scripts/testing/order.ts'
-import { ProgressReporter } from './scripts/testing/progress.ts'
+import { EarlyErrorReporter, ProgressReporter } from './scripts/testing/progress.ts'
 import {
   ALL_TESTS,
   CLUSTER,
@@ -86,7 +86,10 @@ export default defineConfig({
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },
     hookTimeout: 2 * MINUTE,
-    reporters: report === undefined ? reporters : [...reporters, ['json', { outputFile: report }]],
+    reporters:
+      report === undefined
+        ? reporters
+        : [...reporters, new EarlyErrorReporter(), ['json', { outputFile: report }]],
     tags: [{ name: 'ci', description: 'A journey: a heavy test that `.ci/run` runs too.' }],
     projects: [
       project({
@@ -109,6 +112,8 @@ export default defineConfig({
         name: 'heavy',
         include: HEAVY_TIER,
         exclude: [...ALONE, testsIn(CONTAINERS)],
+        // Many of these files wait for a cluster's deadlines, while the others keep the cores busy.
+        maxWorkers: availableParallelism() + 1,
         testTimeout: 10 * MINUTE,
       }),
       project({ ...SERIAL, name: 'serial', include: ALONE }),

@@ -29,3 +29,16 @@ export class ProgressReporter implements Reporter {
     clearInterval(this.#timer)
   }
 }
+
+/** Prints a file's errors when it ends. Other reporters wait until all files have run. */
+export class EarlyErrorReporter implements Reporter {
+  onTestModuleEnd(file: TestModule): void {
+    const errors = [
+      ...[file, ...file.children.allSuites()].flatMap((suite) => suite.errors()),
+      ...[...file.children.allTests('failed')].flatMap((test) => test.result().errors ?? []),
+    ]
+    for (const { stack, message, diff = '' } of errors) {
+      process.stdout.write(`== error in ${file.relativeModuleId}\n${stack ?? message}\n${diff}\n`)
+    }
+  }
+}
