@@ -3,9 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { VERSION } from '../../src/base/program-version.disk.ts'
+import { SHORT_LIVED } from '../support/fixture/jvm.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { missingMaven, run } from '../system/clients/maven.ts'
-import { compile, LIBRARY_JAR, SHORT_LIVED } from './fixture.ts'
+import { compile, LIBRARY_JAR } from './fixture.ts'
 
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
 

@@ -6,15 +6,13 @@ import { join } from 'node:path'
 import { libraryFileNames } from '../../src/base/java-library.ts'
 import { VERSION } from '../../src/base/program-version.disk.ts'
 import { jarOf } from '../support/fixture/jar.ts'
+import { SHORT_LIVED } from '../support/fixture/jvm.ts'
 
 export const LIBRARY_JAR = join(
   import.meta.dirname,
   '../../lib/maven',
   libraryFileNames(VERSION).jar,
 )
-
-/** A JVM that lives for seconds is faster without the optimising compiler. */
-export const SHORT_LIVED = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 /** Compiles the sources of a folder against the library. */
 export function compile(sources: string, classes: string, library = LIBRARY_JAR): void {

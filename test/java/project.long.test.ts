@@ -9,10 +9,11 @@ import { describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { until } from '../platform/cluster/site.ts'
 import { cleanEnvironment } from '../support/fixture/environment.ts'
+import { MAVEN_OPTS, SHORT_LIVED } from '../support/fixture/jvm.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { missingMaven, run } from '../system/clients/maven.ts'
-import { edit, localRepository, SHORT_LIVED } from './fixture.ts'
+import { edit, localRepository } from './fixture.ts'
 
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
 
@@ -25,7 +26,7 @@ async function newProject(...flags) {
   const repository = localRepository('project')
   const env = {
     AETHER_SERVER: `http://127.0.0.1:${port}`,
-    MAVEN_OPTS: [...SHORT_LIVED, `-Dmaven.repo.local=${repository}`].join(' '),
+    MAVEN_OPTS: `${MAVEN_OPTS} -Dmaven.repo.local=${repository}`,
   }
   const made = await aether(['slice', 'new', 'place-order', '--java', ...flags], {
     env,

@@ -12,9 +12,10 @@ import { MAVEN_VERSIONS, Maven, PLUGIN_CACHE, type Run, run } from '../system/cl
 import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
 import { installNode, OLDEST_NODE } from './fixture/fresh-machine.ts'
+import { MAVEN_CLASSES, SHORT_LIVED } from './fixture/jvm.ts'
 import { buildRelease } from './fixture/release-build.ts'
 import { findRelease, PREVIOUS_RELEASE, programCacheOf } from './fixture/released.ts'
-import { temporaryDirectory } from './fixture/server.ts'
+import { startServer, temporaryDirectory } from './fixture/server.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -33,8 +34,21 @@ async function fetchMavens(): Promise<void> {
   requireSuccess(await maven.fetchPlugins())
   requireSuccess(await maven.mvn(copyOfExample('hello'), ['jar:help'], PLUGIN_CACHE))
   await fetchDeployPlugin(maven)
+  await recordMavenClasses()
   const versions = process.argv.includes('--all') ? MAVEN_VERSIONS : MAVEN_VERSIONS.slice(0, 1)
   for (const version of versions) await maven.fetchMaven(version)
+}
+
+/** Records the classes that a deploy loads, which saves each later build a quarter of its time. */
+async function recordMavenClasses(): Promise<void> {
+  const maven = new Maven(temporaryDirectory(), (await startServer()).url)
+  const cwd = maven.project({
+    'pom.xml': maven.pom({ artifactId: 'classes', version: '1.0-SNAPSHOT' }),
+    'src/main/java/Main.java': 'class Main {}',
+  })
+  const env = { MAVEN_OPTS: `${SHORT_LIVED.join(' ')} -XX:AOTCacheOutput=${MAVEN_CLASSES}` }
+  const args = ['-B', 'deploy', `-Dmaven.repo.local=${maven.localRepository()}`]
+  requireSuccess(await run('mvn', args, { cwd, env }))
 }
 
 async function fetchSpring(): Promise<void> {

@@ -168,10 +168,7 @@ async function build(files: Record<string, string>): Promise<string> {
     `-Dmaven.repo.local=${DOWNLOADS}`,
     `-DaltDeploymentRepository=here::default::file://${cwd}/deployed`,
   ]
-  const { code, output } = await run('mvn', args, {
-    cwd,
-    env: { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' },
-  })
+  const { code, output } = await run('mvn', args, { cwd })
   if (code !== 0) throw new Error(output)
   writeFileSync(join(cwd, 'finished'), '')
   return cwd

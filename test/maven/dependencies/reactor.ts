@@ -46,9 +46,8 @@ export async function classPathsOfMaven(
       '-DincludeScope=runtime',
       '-Dmdep.outputFile=class-path.txt',
     ]
-    const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
     const { output } = await withLock('maven-class-paths', () =>
-      run(program, [...flags, ...moreFlags, BUILD_CLASSPATH], { cwd: directory, env }),
+      run(program, [...flags, ...moreFlags, BUILD_CLASSPATH], { cwd: directory }),
     )
     const resolved = names.filter((name) => existsSync(join(directory, name, 'class-path.txt')))
     const jarsOf = (name: string) =>

@@ -74,8 +74,7 @@ async function treesOfMaven(): Promise<string[][]> {
       '-DoutputFile=tree.txt',
       `-Dmaven.repo.local=${LOCAL_REPOSITORY}`,
     ]
-    const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
-    const { output } = await run('mvn', [...flags, goal], { cwd, env })
+    const { output } = await run('mvn', [...flags, goal], { cwd })
     expect(output).not.toContain('[ERROR]')
   }
   // The first run downloads the POMs that are the projects of the second.

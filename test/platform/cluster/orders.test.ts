@@ -3,7 +3,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { localRepository, SHORT_LIVED } from '../../java/fixture.ts'
+import { localRepository } from '../../java/fixture.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { missingMaven, run } from '../../system/clients/maven.ts'
 import { sharedSite } from './shared-site.ts'
@@ -28,10 +28,7 @@ function example(name: string) {
     expect(page).toContain(command)
     const [program = '', ...args] = command.split(' ')
     if (program !== 'aether') {
-      const { code, output } = await run(program, [...mavenFlags(), ...args], {
-        cwd: folder,
-        env: { MAVEN_OPTS: SHORT_LIVED.join(' ') },
-      })
+      const { code, output } = await run(program, [...mavenFlags(), ...args], { cwd: folder })
       expect([output, code]).toEqual([expect.any(String), 0])
       return
     }

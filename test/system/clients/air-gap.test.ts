@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { gradleScript } from '../../../src/mirror/gradle-script.ts'
 import { Side } from '../../cli/commands/mirror/sides.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
@@ -14,13 +15,13 @@ import {
   GRADLE_PROJECT,
   MAVEN_PROJECT,
 } from './air-gap-projects.ts'
-import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
+import { GRADLE_OPTS } from './gradle.ts'
 import { run } from './maven.ts'
 
 const missing = missingForMachines(['mvn', 'gradle-current'])
 if (missing !== undefined) console.log(`skipped the air gap: ${missing}`)
 
-const JVM_OPTIONS = { GRADLE_OPTS, MAVEN_OPTS: JVM_OPTS }
+const JVM_OPTIONS = { GRADLE_OPTS, MAVEN_OPTS }
 
 test.skipIf(missing !== undefined).each([
   ['Maven', MAVEN_PROJECT],
@@ -95,7 +96,7 @@ async function startInside(project) {
     AETHER_TOKEN: server.token,
     GRADLE_OPTS,
     GRADLE_USER_HOME: home,
-    MAVEN_OPTS: `${JVM_OPTS} -Duser.home=${home}`,
+    MAVEN_OPTS: `${MAVEN_OPTS} -Duser.home=${home}`,
   }
   const directory = createProject(project)
   const exec = (...words) => machine.run(['env', '-C', directory, ...words], { asRoot: true, env })

@@ -5,9 +5,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hex, noise } from '../../maven/protocol/client.ts'
 import { Actor } from '../../node/access/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
+import { GRADLE_OPTS } from './gradle.ts'
 import {
   dependency,
   GROUP,
@@ -156,7 +157,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       ...options,
     ]
     const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
-    const env = { MAVEN_OPTS: JVM_OPTS, AETHER_TOKEN: who.token }
+    const env = { MAVEN_OPTS, AETHER_TOKEN: who.token }
     const ran = await withLock('maven-plugins', () => run(mvn, flags, { cwd: project, env }))
     return { ...ran, project }
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startIssuer } from '../../node/access/ci-issuer.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Workstation } from '../../support/fixture/workstation.ts'
 import { manualBlocks } from '../package/steps.ts'
@@ -34,7 +35,7 @@ describe.skipIf(missingMaven() !== undefined)('in an empty home', () => {
     mkdirSync(join(machine.home, '.m2'))
     renameSync(maven.localRepository(), join(machine.home, '.m2/repository'))
     // Java ignores HOME.
-    machine.env['MAVEN_OPTS'] = `-Duser.home=${machine.home} -XX:TieredStopAtLevel=1`
+    machine.env['MAVEN_OPTS'] = `${MAVEN_OPTS} -Duser.home=${machine.home}`
     return machine
   }
 

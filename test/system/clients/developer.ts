@@ -2,6 +2,7 @@ import { appendFileSync, mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { Actor } from '../../node/access/fixture.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { JVM_OPTS } from './gradle.ts'
 import { type Run, run } from './maven.ts'
 
@@ -39,11 +40,12 @@ export class Developer {
 
   get env(): Record<string, string> {
     const { home, token = '', env } = this.actor
-    const java = `${JVM_OPTS} ${NO_WAY_OUT} -Duser.home=${home}`
+    const own = `${NO_WAY_OUT} -Duser.home=${home}`
+    const java = `${JVM_OPTS} ${own}`
     return {
       ...env,
       AETHER_TOKEN: this.#isTokenStored ? '' : token,
-      MAVEN_OPTS: java,
+      MAVEN_OPTS: `${MAVEN_OPTS} ${own}`,
       GRADLE_OPTS: `${java} "-Dorg.gradle.jvmargs=${JVM_OPTS}"`,
       SBT_OPTS: `${java} -Xmx768m`,
       GRADLE_USER_HOME: join(home, '.gradle'),

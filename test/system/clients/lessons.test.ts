@@ -6,10 +6,11 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { localRepository } from '../../java/fixture.ts'
 import { cleanEnvironment } from '../../support/fixture/environment.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { freePort, withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
-import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
+import { GRADLE_OPTS } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -117,7 +118,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     const fetchJarPlugin = ['-B', `-Dmaven.repo.local=${PLUGIN_CACHE}`, 'jar:help']
     await withLock('maven-plugins', () => run('mvn', fetchJarPlugin, { cwd: project }))
 
-    const env = { MAVEN_OPTS: `${JVM_OPTS} -Duser.home=${home}`, npm_config_offline: 'true' }
+    const env = { MAVEN_OPTS: `${MAVEN_OPTS} -Duser.home=${home}`, npm_config_offline: 'true' }
     const output = await follow('../../README.md', env)
     expect(output).toMatch(/Uploaded to aether: .*hello-1\.0-.*\.jar/)
     expect(output.match(/Hello from Aether/g), output).toHaveLength(2)
@@ -125,8 +126,8 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
 
   test('publishes and resolves a library with Maven and Gradle', async () => {
     const { home, follow } = newcomer()
-    const MAVEN_OPTS = `${JVM_OPTS} -Duser.home=${home}`
-    const output = await follow('publish-a-library.md', { MAVEN_OPTS })
+    const options = `${MAVEN_OPTS} -Duser.home=${home}`
+    const output = await follow('publish-a-library.md', { MAVEN_OPTS: options })
     expect(output).toContain('Hello, World')
     expect(output).toMatch(/com\.acme:greeting/)
   })
@@ -135,7 +136,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     const { work, follow } = newcomer()
     const filter = (path: string) => !path.endsWith('target')
     cpSync(join(ROOT, 'examples/bookstore'), work, { recursive: true, filter })
-    const output = await follow('run-a-service.md', { MAVEN_OPTS: JVM_OPTS })
+    const output = await follow('run-a-service.md', { MAVEN_OPTS })
     const [first, second] = output.match(/dune costs .*/g) ?? []
     expect(first).toBeDefined()
     expect(second).toBe(first)
@@ -154,8 +155,11 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
       symlinkSync(join(ROOT, path), join(work, path))
     }
     const repository = `-Dmaven.repo.local=${localRepository('lesson')}`
-    const MAVEN_OPTS = `${JVM_OPTS} -Duser.home=${home} ${repository}`
-    const output = await follow('order-system.md', { MAVEN_OPTS, npm_config_offline: 'true' })
+    const options = `${MAVEN_OPTS} -Duser.home=${home} ${repository}`
+    const output = await follow('order-system.md', {
+      MAVEN_OPTS: options,
+      npm_config_offline: 'true',
+    })
     expect(output.match(/"orderId":"[\w-]+","cents":1250/g)).toHaveLength(2)
     expect(output).toMatch(/order-system\/prices +1 /)
     expect(output).toMatch(/^caching +2\.0\.0 .*ACTIVE/m)

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { withoutSettings } from '../../support/fixture/environment.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { rounds } from '../../support/fixture/seed.ts'
 
@@ -47,7 +48,7 @@ export function run(
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       cwd: options.cwd,
-      env: { MAVEN_OPTS: SHORT_LIVED, ...withoutSettings(), ...OUTSIDE_CI, ...options.env },
+      env: { MAVEN_OPTS, ...withoutSettings(), ...OUTSIDE_CI, ...options.env },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let output = ''
@@ -94,9 +95,7 @@ const SITE_WAGON = `<build><extensions><extension>
     <groupId>org.apache.maven.wagon</groupId><artifactId>wagon-webdav-jackrabbit</artifactId><version>3.5.3</version>
   </extension></extensions></build>`
 
-/** A JVM that lives for seconds is faster without the optimising compiler. */
-const SHORT_LIVED = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
-const MAVEN_OPTS = `${SHORT_LIVED} -Xmx256m`
+const SMALL_HEAP = { MAVEN_OPTS: `${MAVEN_OPTS} -Xmx256m` }
 
 /**
  * Maven 3.10 and 4 contact every repository that any POM names. This extends Maven's own blocker of
@@ -170,7 +169,7 @@ export class Maven {
 
   /** Lets Maven fetch the plugins of a build, so that no test waits for them. Once for each Maven. */
   async fetchPlugins(): Promise<Run> {
-    const version = await run(this.#program, ['--version'], { cwd: tmpdir(), env: { MAVEN_OPTS } })
+    const version = await run(this.#program, ['--version'], { cwd: tmpdir(), env: SMALL_HEAP })
     const release = /Apache Maven \S+/.exec(version.output)?.[0] ?? version.output
     const marker = join(PLUGIN_CACHE, `fetched-${hash('sha1', release)}`)
     if (existsSync(marker)) return version
@@ -263,8 +262,7 @@ export class Maven {
 
   #mvn(project: string, args: readonly string[], repository: string): Promise<Run> {
     const flags = ['-B', '-e', `-Dmaven.repo.local=${repository}`, '-Dmaven.test.skip=true']
-    const build = () =>
-      run(this.#program, [...flags, ...args], { cwd: project, env: { MAVEN_OPTS } })
+    const build = () => run(this.#program, [...flags, ...args], { cwd: project, env: SMALL_HEAP })
     return repository === PLUGIN_CACHE ? withLock('maven-plugins', build) : build()
   }
 }

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Publisher, Side } from '../../cli/commands/mirror/sides.ts'
 import { pomOf } from '../../cli/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS, JVM_OPTS } from './gradle.ts'
+import { GRADLE_OPTS } from './gradle.ts'
 import { isInstalled, missingMaven } from './maven.ts'
 
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
@@ -39,7 +39,7 @@ describe('A recorded build with repositories of its own', () => {
   }
 
   async function record(side: Side, site: string, cwd: string, ...build: readonly string[]) {
-    const env = { ...process.env, GRADLE_OPTS, MAVEN_OPTS: JVM_OPTS }
+    const env = { ...process.env, GRADLE_OPTS }
     const ran = await side.run(['mirror', 'record', '--json', site, '--', ...build], { cwd, env })
     expect(ran.exitCode, ran.stderr).toBe(0)
     return JSON.parse(ran.stdout)

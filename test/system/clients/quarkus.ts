@@ -67,7 +67,6 @@ export function buildQuarkus(
   const files = { 'pom.xml': pomOf(name, extensions), ...sources }
   return cachedJar(`${name}-1.0-runner.jar`, files, async (cwd) => {
     const { program } = await new Maven(cwd, 'http://127.0.0.1').fetchMaven(MAVEN)
-    const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
-    return run(program, ['-q', '-B', 'package'], { cwd, env })
+    return run(program, ['-q', '-B', 'package'], { cwd })
   })
 }

@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { pathOf } from '../../maven/stages/release.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
+import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
-import { JVM_OPTS } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, TESTED_MAVENS } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
@@ -45,7 +45,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
         <server><id>header</id><configuration><httpHeaders>${header}</httpHeaders></configuration></server>
       </servers></settings>`,
     )
-    const options = `${JVM_OPTS} ${NO_PREFIX_FILES} -Duser.home=$HOME`
+    const options = `${MAVEN_OPTS} ${NO_PREFIX_FILES} -Duser.home=$HOME`
     writeFileSync(join(ci.home, '.mavenrc'), `MAVEN_OPTS="${options}"`)
   })
   afterAll(() => company?.server.stop())
