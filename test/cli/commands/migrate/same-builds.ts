@@ -4,9 +4,9 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
-import { basic, NEXUS_ADMIN, type Nexus, startNexus } from '../../../support/fixture/nexus.ts'
+import { basic, NEXUS_ADMIN, type Nexus } from '../../../support/fixture/nexus.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Maven } from '../../../system/clients/maven.ts'
 import { aether, pomOf } from '../../fixture.ts'
@@ -23,28 +23,6 @@ let cluster: ClusterFixture
 let ivy: string
 let before: Awaited<ReturnType<typeof buildAll>>
 let plan: string
-
-beforeAll(async () => {
-  const vendor = await Publisher.start()
-  ;[nexus, central] = await Promise.all([startNexus(), Publisher.start()])
-  await fillUntidily(nexus, central, vendor)
-  expect((await maven.fetchPlugins()).code).toBe(0)
-  ivy = await maven.fetchLibraries(['org.apache.ivy:ivy:2.5.2'])
-  before = await buildAll(maven, ivy, nexus.url)
-  await vendor.upstream.close()
-  // The builds have made Nexus ask for internal names.
-  central.upstream.requests.length = 0
-
-  const options = { directory: temporaryDirectory(), host: '127.0.0.1' }
-  cluster = await ClusterFixture.found(['a', 'b', 'c'], options)
-  // With `hosts` every request needs a token, on loopback too.
-  await startNodesWith('hosts = ["repo.example"]')
-  await cluster.authorize()
-  const login = `default login ${NEXUS_ADMIN.name} password ${NEXUS_ADMIN.password}`
-  writeFileSync(join(directory, '.netrc'), login)
-}, 20 * 60_000)
-
-afterAll(() => Promise.all([nexus?.stop(), central?.upstream.close(), cluster?.close()]))
 
 async function startNodesWith(setting: string) {
   await Promise.all(cluster.running().map((node) => node.stop()))
@@ -75,10 +53,30 @@ function asCi(path: string, init: RequestInit = {}) {
 
 const requestLog = () => join(nexus.data, 'log/request.log')
 
-describe('the steps of one migration', {
-  shuffle: false,
-  timeout: 10 * 60_000,
-}, () => {
+/** The steps of one migration, in their order. */
+export function testSameBuilds(emptyNexus: () => Promise<Nexus>) {
+  beforeAll(async () => {
+    const vendor = await Publisher.start()
+    ;[nexus, central] = await Promise.all([emptyNexus(), Publisher.start()])
+    await fillUntidily(nexus, central, vendor)
+    expect((await maven.fetchPlugins()).code).toBe(0)
+    ivy = await maven.fetchLibraries(['org.apache.ivy:ivy:2.5.2'])
+    before = await buildAll(maven, ivy, nexus.url)
+    await vendor.upstream.close()
+    // The builds have made Nexus ask for internal names.
+    central.upstream.requests.length = 0
+
+    const options = { directory: temporaryDirectory(), host: '127.0.0.1' }
+    cluster = await ClusterFixture.found(['a', 'b', 'c'], options)
+    // With `hosts` every request needs a token, on loopback too.
+    await startNodesWith('hosts = ["repo.example"]')
+    await cluster.authorize()
+    const login = `default login ${NEXUS_ADMIN.name} password ${NEXUS_ADMIN.password}`
+    writeFileSync(join(directory, '.netrc'), login)
+  }, 20 * 60_000)
+
+  afterAll(() => Promise.all([central?.upstream.close(), cluster?.close()]))
+
   test('the plan names what is stricter here, and how many requests it makes', async () => {
     const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
@@ -161,4 +159,4 @@ describe('the steps of one migration', {
     expect(await (await asCi('sites/core/index.html')).text()).toBe('<h1>Core</h1>')
     expect(central.upstream.requests.filter(({ path }) => INTERNAL.test(path))).toEqual([])
   })
-})
+}
