@@ -14,7 +14,7 @@ import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
 import { Client } from '../../../maven/protocol/client.ts'
 import { newTokenIn } from '../../../support/fixture/admin-token.ts'
@@ -23,23 +23,23 @@ import { freePort } from '../../../support/fixture/port.ts'
 import { temporaryDirectory as directoryOfFile } from '../../../support/fixture/server.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
-describe('a trial of three nodes', () => {
+describe('a trial of three nodes', { shuffle: false }, () => {
   let data: string
   let port: number
   let trial: Trial
   let token: string
 
-  beforeEach(async () => {
+  beforeAll(async () => {
     data = join(directoryOfFile(), 'trial')
     port = await freePort(HTTP_TO_CLUSTER + 3)
     trial = await startTrial(['--nodes', '3', '--port', `${port}`, '--data', data])
     token = newTokenIn(trial.stdout())
   }, START_MS)
 
-  afterEach(() => stop())
+  afterAll(() => stop())
 
-  async function stop(): Promise<number | null> {
-    trial.child.kill('SIGTERM')
+  async function stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
+    trial.child.kill(signal)
     return trial.ended
   }
 
@@ -93,7 +93,6 @@ describe('a trial of three nodes', () => {
   })
 
   test('ends with its nodes, and goes on with what they held', async () => {
-    expect(await control('PUT', port, 'told to n1')).toBe(204)
     expect(await stop()).toBe(0)
     for (const at of [0, 1, 2]) {
       expect(await statusOf(port + at)).toMatchObject({ error: { kind: 'no-connection' } })
@@ -101,39 +100,22 @@ describe('a trial of three nodes', () => {
     trial = await startTrial(['--data', data])
     expect(trial.stdout()).not.toContain('token')
     expect(await control('GET', port + 1)).toBe('told to n1')
-    trial.child.kill('SIGINT')
-    expect(await trial.ended).toBe(0)
+    expect(await stop('SIGINT')).toBe(0)
   })
 
   test('goes on with what it held after its directory was moved', async () => {
-    expect(await control('PUT', port, 'told to n1')).toBe(204)
-    await stop()
     const elsewhere = `${data}-moved`
     for (const [from, to] of [
       [data, elsewhere],
       [elsewhere, data],
     ] as const) {
+      expect(await stop()).toBe(0)
       renameSync(from, to)
       trial = await startTrial(['--data', to])
       expect(trial.stdout()).not.toContain('token')
       expect(await control('GET', port + 1)).toBe('told to n1')
-      expect(await stop()).toBe(0)
       expect(existsSync(from)).toBe(false)
     }
-  })
-
-  test('goes on without a node that ends, and says how to start it again', async () => {
-    await stop()
-    appendFileSync(join(data, 'n2.toml'), '\nnonsense = 1\n')
-    trial = await startTrial(['--data', data, '--json'])
-    expect(JSON.parse(trial.stdout())).toEqual({
-      nodes: [
-        { id: 'n1', url: `http://127.0.0.1:${port}` },
-        { id: 'n3', url: `http://127.0.0.1:${port + 2}` },
-      ],
-    })
-    expect(trial.stderr()).toMatch(/^aether: n2 .*code 2\b/m)
-    expect(trial.stderr()).toMatch(/ \S*aether\S* start --config \S+\/n2\.toml\n/)
   })
 
   test('leaves no node behind when it is killed', async () => {
@@ -147,6 +129,19 @@ describe('a trial of three nodes', () => {
     expect(remaining().filter((line) => line.includes(CALLED))).toHaveLength(4)
     trial.child.kill('SIGKILL')
     await expect.poll(remaining, { timeout: 30_000 }).toEqual([])
+  })
+
+  test('goes on without a node that ends, and says how to start it again', async () => {
+    appendFileSync(join(data, 'n2.toml'), '\nnonsense = 1\n')
+    trial = await startTrial(['--data', data, '--json'])
+    expect(JSON.parse(trial.stdout())).toEqual({
+      nodes: [
+        { id: 'n1', url: `http://127.0.0.1:${port}` },
+        { id: 'n3', url: `http://127.0.0.1:${port + 2}` },
+      ],
+    })
+    expect(trial.stderr()).toMatch(/^aether: n2 .*code 2\b/m)
+    expect(trial.stderr()).toMatch(/ \S*aether\S* start --config \S+\/n2\.toml\n/)
   })
 
   function connected(id: number) {
