@@ -1,10 +1,11 @@
-/** Twenty instances on three nodes call each other while nodes are killed, paused and restarted. */
+/** Instances on three nodes call each other while nodes are killed, paused and restarted. */
 import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { bundledSlice } from '../../support/fixture/slice.ts'
 import { sharedSite } from './shared-site.ts'
 import { NODES, until } from './site.ts'
@@ -48,9 +49,9 @@ beforeAll(async () => {
   await site.store('ledger', '1', await bundledSlice(LEDGER))
   await site.store('front', '1', await bundledSlice(FRONT))
   const file = join(site.directory, 'calls.toml')
-  // Four ledgers for sixteen fronts: most calls go to another node as soon as one ledger is missing.
-  const slices =
-    '"com.acme:ledger:1" = 4\n"com.acme:front:1" = { instances = 16, memory = "96MB" }\n'
+  // Each node has a front, whose calls go to another node as soon as its ledger is missing.
+  const front = `{ instances = ${rounds(3, 16)}, memory = "96MB" }`
+  const slices = `"com.acme:ledger:1" = 4\n"com.acme:front:1" = ${front}\n`
   writeFileSync(file, `[blueprint]\nmin_healthy_time = 0\nname = "calls"\n[slices]\n${slices}`)
   const applied = await site.run(['blueprint', 'apply', file])
   if (applied.exitCode !== 0) throw new Error(applied.stderr)
@@ -75,7 +76,7 @@ test('nothing acknowledged is lost, and nothing is done twice, while nodes fail'
   const acknowledged: string[] = []
   const failures = new Map<string, number>()
   let isOver = false
-  const clients = NODES.flatMap((at) => [at, at, at]).map(async (at) => {
+  const clients = NODES.flatMap((at) => Array(rounds(1, 3)).fill(at)).map(async (at) => {
     while (!isOver) {
       const id = randomUUID()
       const { status, body } = await call(at, 'front/order', { id })
@@ -88,7 +89,7 @@ test('nothing acknowledged is lost, and nothing is done twice, while nodes fail'
     }
   })
   const goOn = () => {
-    const goal = acknowledged.length + 100
+    const goal = acknowledged.length + rounds(30, 100)
     return until(() => acknowledged.length >= goal)
   }
   const isDown = (id: string) => (status) =>
