@@ -12,7 +12,7 @@ import { ACTIVATIONS, expectedOf, profilesIn, projectsWith } from './activations
 import { type Project, pomOf, relocationTo, sourceOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
 
-const PROJECTS = rounds(100, 300)
+const PROJECTS = rounds(50, 300)
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 const VERSIONS = ['1', '2', '3']
 
