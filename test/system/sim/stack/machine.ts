@@ -52,6 +52,8 @@ export class Machine {
   /** The warnings that its nodes have logged, with their fields. */
   readonly warnings: string[] = []
   secret: Uint8Array = SECRET
+  /** The setting `replace_after` of its next start. */
+  replaceAfterMs: number | undefined
   disk: DiskTwin
   process: VirtualProcess | undefined
   /** Undefined while the node is down, and until it has started. */
@@ -194,6 +196,7 @@ export class Machine {
         peers,
         zone: undefined,
         tls: undefined,
+        replaceAfterMs: this.replaceAfterMs,
       },
       meter: NO_METER,
       onSynced() {},

@@ -16,16 +16,7 @@ export const CHANGES = {
   },
 
   async drain(site, random) {
-    const leaving = random.pick(site.machines)
-    site.world.trace(`${leaving.id} is drained`)
-    await site.until('progress', async () => {
-      const status = site.statusAt(otherThan(site, leaving, random))
-      if (status?.members.every(({ id }) => id !== leaving.id)) return undefined
-      const asked = otherThan(site, leaving, random)
-      await asked.call(({ members }) => members.data.setDraining(leaving.id, true))
-      return `${leaving.id} is still being drained`
-    })
-    retire(site, leaving)
+    await drain(site, random.pick(site.machines), random)
   },
 
   /** A machine is lost for good. */
@@ -50,6 +41,18 @@ export async function verify(site: Site): Promise<void> {
     const isDone = checks?.ok && checks.value.every(({ check }) => check?.state === 'done')
     return isDone ? undefined : `verify has not ended: ${JSON.stringify(checks)}`
   })
+}
+
+export async function drain(site: Site, leaving: Machine, random: Random): Promise<void> {
+  site.world.trace(`${leaving.id} is drained`)
+  await site.until('progress', async () => {
+    const status = site.statusAt(otherThan(site, leaving, random))
+    if (status?.members.every(({ id }) => id !== leaving.id)) return undefined
+    const asked = otherThan(site, leaving, random)
+    await asked.call(({ members }) => members.data.setDraining(leaving.id, true))
+    return `${leaving.id} is still being drained`
+  })
+  retire(site, leaving)
 }
 
 export async function remove(site: Site, lost: Machine, random: Random): Promise<void> {
