@@ -5,7 +5,7 @@ import { appendFileSync, chmodSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { until } from '../platform/cluster/site.ts'
 import { cleanEnvironment } from '../support/fixture/environment.ts'
@@ -35,8 +35,8 @@ async function newProject(...flags) {
   const next = flags.includes('--gradle') ? 'gradle build' : 'mvn verify'
   expect(made).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(next) })
   const cwd = join(parent, 'place-order')
-  const mvn = async (goal) => {
-    const { code, output } = await run('mvn', ['-B', goal], { cwd, env })
+  const mvn = async (...args) => {
+    const { code, output } = await run('mvn', ['-B', ...args], { cwd, env })
     expect(code, output).toBe(0)
     return output
   }
@@ -72,19 +72,17 @@ async function order(url) {
 }
 
 describe.skipIf(isMissing)('a new project in Java', () => {
-  test('has green tests while no node runs', async () => {
-    const { mvn } = await newProject()
-    expect(await mvn('verify')).toContain('Tests run: 2, Failures: 0, Errors: 0')
-  })
-
-  test('gets the library from the node, and runs there', async () => {
+  test('is tested without a node, gets the library from the node, and runs there', async () => {
     const { parent, cwd, env, port, repository, mvn } = await newProject()
+    expect(await mvn('verify')).toContain('Tests run: 2, Failures: 0, Errors: 0')
+
     const routerPort = await freePort()
     writeFileSync(join(parent, 'aether.toml'), `[routing]\nport = ${routerPort}\n`)
     const { token } = await startServer({ data: join(parent, 'data'), cwd: parent, port })
     // As on a colleague's machine.
     rmSync(join(repository, 'dev/aether'), { recursive: true })
-    expect(await mvn('deploy')).toMatch(/Downloaded from aether: \S+aether-slice-\S+\.jar/)
+    const deployed = await mvn('deploy', '-DskipTests')
+    expect(deployed).toMatch(/Downloaded from aether: \S+aether-slice-\S+\.jar/)
     const admin = { env: { ...env, AETHER_TOKEN: token }, cwd }
     expect(await aether(['blueprint', 'apply', 'orders.toml'], admin)).toMatchObject({
       exitCode: 0,
@@ -124,12 +122,23 @@ describe.skipIf(isMissing)('a new project in Java', () => {
 const lacksGradle = spawnSync('which', ['gradle-current']).status !== 0
 
 describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, () => {
+  // All builds share one daemon, which only this file can find.
+  const registry = temporaryDirectory()
+  const flags = [
+    `--gradle-user-home=${join(tmpdir(), 'aether-test-gradle-project')}`,
+    `-Dorg.gradle.daemon.registry.base=${registry}`,
+    '-Dorg.gradle.daemon.idletimeout=300000',
+    `-Dorg.gradle.jvmargs=${SHORT_LIVED.join(' ')} -Xmx512m`,
+    '--no-watch-fs',
+  ]
+  afterAll(() => run('gradle-current', [...flags, '--stop'], { cwd: registry }))
+
   async function newGradleProject() {
     const project = await newProject('--gradle')
     const { cwd, env, repository } = project
-    const jvmArgs = `'-Dorg.gradle.jvmargs=${SHORT_LIVED.join(' ')} -Xmx512m'`
-    const flags = `--no-daemon ${jvmArgs} -g ${join(tmpdir(), 'aether-test-gradle-project')}`
-    const script = `#!/bin/sh\nexec gradle-current ${flags} -Dmaven.repo.local=${repository} "$@"\n`
+    const script = `#!/bin/sh
+      export JAVA_OPTS='${SHORT_LIVED.join(' ')}'
+      exec gradle-current --daemon '${flags.join("' '")}' -Dmaven.repo.local=${repository} "$@"`
     writeFileSync(join(cwd, 'gradlew'), script, { mode: 0o755 })
     const gradle = async (task) => {
       const { code, output } = await run('./gradlew', [task, '--warning-mode=fail'], { cwd, env })
