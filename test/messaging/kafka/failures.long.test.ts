@@ -1,6 +1,7 @@
 /** Kafka's VerifiableProducer and VerifiableConsumer on three nodes, while these fail. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { NODES, until } from '../../platform/cluster/site.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { missingMaven } from '../../system/clients/maven.ts'
 import { endProgram, KafkaTools, kafkaClassPath } from './apache-kafka.ts'
@@ -8,8 +9,8 @@ import { KafkaSite } from './kafka-site.ts'
 
 const PARTITIONS = 3
 
-/** So many more messages are acknowledged and consumed in each state of the cluster. */
-const PROGRESS = 300
+/** So many messages are sent each second, and acknowledged and consumed in each state of the cluster. */
+const PROGRESS = rounds(100, 300)
 
 /** Nothing is given up, and a silent node is left soon. */
 const PROPERTIES = [
@@ -44,7 +45,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)('three nodes', () =
     let rebalances = 0
     let repeats = 0
     const producer = tools.start(
-      `VerifiableProducer --topic ${topic} --throughput 300 --repeating-keys 10`,
+      `VerifiableProducer --topic ${topic} --throughput ${PROGRESS} --repeating-keys 10`,
       (line) => {
         const event = JSON.parse(line)
         if (event.name === 'producer_send_error') faults.push(event)
@@ -97,8 +98,8 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)('three nodes', () =
     await aether.serving()
   }
 
-  test('lose, double and reorder nothing while each is killed in turn, and then all', async () => {
-    await verify('kills', async (progress) => {
+  test('lose, double and reorder nothing while each is killed, then all, and each is cut off', async () => {
+    await verify('failures', async (progress) => {
       for (const id of NODES) {
         await site.switchOff(id)
         await progress()
@@ -107,11 +108,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)('three nodes', () =
       await Promise.all(NODES.map((id) => site.switchOff(id)))
       await restore()
       await progress()
-    })
-  }, 600_000)
 
-  test('lose, double and reorder nothing while each is cut off in turn', async () => {
-    await verify('cuts', async (progress) => {
       for (const id of NODES) {
         for (const other of NODES)
           if (other !== id) site.arena.proxy.setBoth(id, other, { kind: 'cut' })
