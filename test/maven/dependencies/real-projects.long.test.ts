@@ -12,7 +12,7 @@ import { Upstream } from '../../support/fixture/upstream.ts'
 import { MAVEN_VERSIONS, missingMaven, run } from '../../system/clients/maven.ts'
 import { type Project, pomOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
-import { ALL_PROJECTS, FEW_PROJECTS } from './real-projects.ts'
+import { ALL_PROJECTS, FEW_PROJECTS, VARIED_PROJECTS } from './real-projects.ts'
 
 const withMaven = test.skipIf(missingMaven() !== undefined)
 
@@ -21,10 +21,8 @@ withMaven.each([3, 4])(
   { timeout: 20 * 60_000 },
   async (major) => {
     expect(Object.keys(ALL_PROJECTS).length).toBeGreaterThan(40)
-    await compareWithMaven(
-      major === 3 ? ALL_PROJECTS : rounds(FEW_PROJECTS, ALL_PROJECTS),
-      major === 4,
-    )
+    const projects = rounds(major === 3 ? VARIED_PROJECTS : FEW_PROJECTS, ALL_PROJECTS)
+    await compareWithMaven(projects, major === 4)
   },
 )
 

@@ -23,7 +23,8 @@ export const FEW_PROJECTS: Record<string, Project> = {
   grpc: using('io.grpc:grpc-netty:1.85.1', 'io.grpc:grpc-protobuf:1.85.1'),
 }
 
-export const ALL_PROJECTS: Record<string, Project> = {
+/** With scopes, exclusions, properties, a BOM, classifiers, ranges, a relocation and profiles. */
+export const VARIED_PROJECTS: Record<string, Project> = {
   ...FEW_PROJECTS,
   'spring-tested': springBoot(
     [],
@@ -31,8 +32,6 @@ export const ALL_PROJECTS: Record<string, Project> = {
     `${BOOT}:spring-boot-starter-web`,
   ),
   'spring-jpa': springBoot(['data-jpa', 'validation'], 'org.postgresql:postgresql scope=runtime'),
-  'spring-webflux': springBoot(['webflux', 'actuator', 'data-redis']),
-  'spring-security': springBoot(['security', 'oauth2-client', 'thymeleaf']),
   'spring-jetty': springBoot(
     ['jetty'],
     `${BOOT}:spring-boot-starter-web -${BOOT}:spring-boot-starter-tomcat`,
@@ -46,16 +45,29 @@ export const ALL_PROJECTS: Record<string, Project> = {
     dependencies: [`${BOOT}:spring-boot-starter-batch`, 'io.grpc:grpc-netty:1.85.1'],
   },
   'netty-all': using('io.netty:netty-all:4.2.21.Final'),
-  'reactor-netty': using('io.projectreactor.netty:reactor-netty-http:1.4.0'),
-  'kafka-broker': using('org.apache.kafka:kafka_2.13:4.4.0 -org.rocksdb:*'),
-  'hibernate-validator': using('org.hibernate.validator:hibernate-validator:9.2.0.Final'),
-  'grpc-services': using('io.grpc:grpc-services:1.85.1', 'com.google.guava:guava:33.8.0-jre'),
-  hadoop: using('org.apache.hadoop:hadoop-client:3.5.0'),
   'hadoop-provided': using(
     'org.apache.hadoop:hadoop-common:3.5.0 scope=provided',
     'org.apache.avro:avro:1.12.2',
     'org.apache.curator:curator-recipes:5.9.0',
   ),
+  'rest-assured': using(
+    'io.rest-assured:rest-assured:6.3.0 scope=test',
+    'org.apache.calcite:calcite-core:1.42.0',
+  ),
+  'bouncy-castle': using('org.bouncycastle:bcpkix-jdk18on:1.87'),
+  'mysql-relocated': using('mysql:mysql-connector-java:8.0.33'),
+  'javafx-profiles': using('org.openjfx:javafx-controls:21.0.12'),
+}
+
+export const ALL_PROJECTS: Record<string, Project> = {
+  ...VARIED_PROJECTS,
+  'spring-webflux': springBoot(['webflux', 'actuator', 'data-redis']),
+  'spring-security': springBoot(['security', 'oauth2-client', 'thymeleaf']),
+  'reactor-netty': using('io.projectreactor.netty:reactor-netty-http:1.4.0'),
+  'kafka-broker': using('org.apache.kafka:kafka_2.13:4.4.0 -org.rocksdb:*'),
+  'hibernate-validator': using('org.hibernate.validator:hibernate-validator:9.2.0.Final'),
+  'grpc-services': using('io.grpc:grpc-services:1.85.1', 'com.google.guava:guava:33.8.0-jre'),
+  hadoop: using('org.apache.hadoop:hadoop-client:3.5.0'),
   zookeeper: using('org.apache.zookeeper:zookeeper:3.9.6'),
   vertx: using('io.vertx:vertx-web:5.2.3'),
   dropwizard: using('io.dropwizard:dropwizard-core:5.0.2'),
@@ -75,17 +87,10 @@ export const ALL_PROJECTS: Record<string, Project> = {
   redis: using('org.redisson:redisson:4.8.0', 'io.lettuce:lettuce-core:7.9.0.RELEASE'),
   opentelemetry: using('io.opentelemetry:opentelemetry-exporter-otlp:1.68.0'),
   maven: using('org.apache.maven:maven-core:3.10.2'),
-  'rest-assured': using(
-    'io.rest-assured:rest-assured:6.3.0 scope=test',
-    'org.apache.calcite:calcite-core:1.42.0',
-  ),
   cassandra: using('com.datastax.oss:java-driver-core:4.17.0'),
   ktor: using('io.ktor:ktor-server-netty-jvm:3.6.1'),
   fop: using('org.apache.xmlgraphics:fop:2.12'),
   kubernetes: using('io.fabric8:kubernetes-client:8.0.0'),
-  'bouncy-castle': using('org.bouncycastle:bcpkix-jdk18on:1.87'),
-  'mysql-relocated': using('mysql:mysql-connector-java:8.0.33'),
-  'javafx-profiles': using('org.openjfx:javafx-controls:21.0.12'),
   cucumber: using('io.cucumber:cucumber-java:8.1.0'),
   jetty: using('org.eclipse.jetty:jetty-server:12.1.15'),
 }
