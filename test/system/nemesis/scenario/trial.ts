@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { SEED } from '../../../support/fixture/seed.ts'
+import { rounds, SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../../sim/random.ts'
 import { Arena, type ArenaOptions } from '../arena.ts'
 import { checkHistory } from '../history.ts'
@@ -28,6 +28,7 @@ export async function trial(
   const workload = new Workload({
     random: new Random(SEED).split('workload'),
     clients: CLIENTS,
+    thinkMs: THINK_MS,
     name: 'trial',
     nodes: () => arena.nodes(),
     credentials: () => arena.cluster.credentials,
@@ -57,6 +58,9 @@ export async function trial(
 }
 
 const CLIENTS = 6
+
+/** The search lets the clients saturate the machine. */
+const THINK_MS = rounds(200, 20)
 
 const PROGRESS_MS = 30_000
 

@@ -12,6 +12,7 @@ import {
   PREVIOUS_RELEASE,
   unpackReleasedProgram,
 } from '../../../support/fixture/released.ts'
+import { rounds } from '../../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -65,6 +66,7 @@ async function upgradeFrom(release: string) {
       random: new Random(1),
       builders: 4,
       readers: 2,
+      thinkMs: rounds(1_500, 100),
       nodes: () => arena.nodes(),
       credentials: () => arena.cluster.credentials,
     })
