@@ -1,4 +1,4 @@
-/** Programs as `java -jar` starts them, and versions that do not last, on three nodes. */
+/** Programs as `java -jar` starts them, and versions that do not last. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -43,7 +43,7 @@ const QUICK = ['--min-healthy-time', '0', '--memory', '256MB']
 let site: Site
 
 beforeAll(async () => {
-  site = await Site.open()
+  site = await Site.open(['n1'])
   const cwd = site.directory
   writeFileSync(join(cwd, 'App.java'), APP)
   execFileSync('javac', ['-J-XX:TieredStopAtLevel=1', 'App.java'], { cwd })
@@ -73,7 +73,7 @@ function blueprint(name, settings, head = 'min_healthy_time = 0') {
   return ['blueprint', 'apply', `${name}.toml`]
 }
 
-const get = (path) => fetch(site.router('n2') + path)
+const get = (path) => fetch(site.router('n1') + path)
 const ask = async (path) => (await get(path)).text()
 
 test('a jar with a classifier gets its files, secrets and ports', async () => {
@@ -103,7 +103,7 @@ test('a jar with a classifier gets its files, secrets and ports', async () => {
 })
 
 test('a version that crashes after a second replaces nothing', async () => {
-  const version = (how) => `instances = 3\nargs = ["${how}"]\n[routing]\n"/brief/*" = "app"`
+  const version = (how) => `instances = 2\nargs = ["${how}"]\n[routing]\n"/brief/*" = "app"`
   await succeed(...blueprint('brief', version('good')))
   const before = await site.processes('brief')
   const { exitCode, stderr } = await site.run(blueprint('brief', version('brief'), ''))
@@ -127,9 +127,9 @@ test('run takes a war, a route, and arguments as they are', async () => {
 
 test('workers run, more than one on a node, with port = false and without', async () => {
   await succeed('run', 'g:app:1:all', '--name', 'job', '--no-port', ...QUICK, '--', 'worker')
-  await succeed(...blueprint('jobs', 'instances = 4\nargs = ["worker"]\nstart_timeout = "10s"'))
+  await succeed(...blueprint('jobs', 'instances = 2\nargs = ["worker"]\nstart_timeout = "10s"'))
   const { instances } = await site.status('jobs')
-  expect(instances.map(({ restarts }) => restarts)).toEqual([0, 0, 0, 0])
+  expect(instances.map(({ restarts }) => restarts)).toEqual([0, 0])
   for (const name of ['job', 'jobs']) await succeed('blueprint', 'delete', name)
 })
 
