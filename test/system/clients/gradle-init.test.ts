@@ -5,12 +5,13 @@ import { Publisher } from '../../cli/commands/mirror/sides.ts'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { type Server, temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { GRADLE_OPTS, useGradleDaemon } from './gradle.ts'
 import { isInstalled, Maven, run } from './maven.ts'
 
-const GRADLES = ['gradle', 'gradle-current'].filter((program) => isInstalled(program, '--version'))
+const GRADLES = ['gradle', 'gradle-current'].filter((program) => isInstalled('which', program))
 
 describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script", () => {
+  const current = useGradleDaemon()
   let upstream: Publisher
   let partner: Publisher
   let server: Server
@@ -42,7 +43,8 @@ describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script"
     ]
     const env = { GRADLE_OPTS, GRADLE_USER_HOME: home, AETHER_TOKEN: admin.token, TERM: 'dumb' }
     const cwd = new Maven(home, admin.url).project({ 'settings.gradle': '', ...files })
-    const { code, output } = await run(program, ['--no-daemon', ...flags, 'help'], { cwd, env })
+    const [command, ...own] = program === 'gradle' ? [program, '--no-daemon'] : [current]
+    const { code, output } = await run(command, [...own, ...flags, 'help'], { cwd, env })
     expect(code, output).toBe(0)
     const agents = partner.upstream.requests.map(({ headers }) => headers['user-agent'])
     expect(agents.filter((agent) => !/^aether/i.test(agent))).toEqual([])

@@ -1,6 +1,7 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { afterAll, expect } from 'vitest'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { type Maven, type Run, run } from './maven.ts'
 
 /** A JVM that lives for seconds is faster without the optimising compiler. */
@@ -18,6 +19,26 @@ export function gradle(
 ): Promise<Run> {
   const flags = ['--no-daemon', '--stacktrace', '--gradle-user-home', home]
   return run(program, [...flags, task], { cwd: project, env: { GRADLE_OPTS, TERM: 'dumb' } })
+}
+
+/**
+ * Returns a program that runs the current Gradle in one daemon for all user homes. The daemon is
+ * stopped after the enclosing suite.
+ */
+export function useGradleDaemon(): string {
+  const directory = temporaryDirectory()
+  const program = join(directory, 'gradle')
+  const options = [
+    JVM_OPTS,
+    `'-Dorg.gradle.jvmargs=${JVM_OPTS} -Xmx1g'`,
+    `-Dorg.gradle.daemon.registry.base=${directory}`,
+    '-Dorg.gradle.daemon.idletimeout=300000',
+    '-Dorg.gradle.vfs.watch=false',
+  ]
+  const script = `GRADLE_OPTS="$GRADLE_OPTS ${options.join(' ')}" exec gradle-current --daemon "$@"`
+  writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  afterAll(() => run(program, ['--stop', '--gradle-user-home', directory], { cwd: directory }))
+  return program
 }
 
 /** The zip of a distribution that only prints `downloaded Gradle`. */
