@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hex, noise } from '../../maven/protocol/client.ts'
 import { Actor } from '../../node/access/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { GRADLE_OPTS } from './gradle.ts'
+import { newClassCache } from './class-cache.ts'
+import { useGradleDaemon } from './gradle.ts'
 import {
   dependency,
   GROUP,
@@ -47,6 +47,8 @@ if (missing !== undefined) console.log(`skipped: ${missing}, so the build cache 
 describe.skipIf(missing !== undefined && !isRequired)('a build cache on three nodes', () => {
   const directory = temporaryDirectory()
   const maven = new Maven(directory, '')
+  const gradle = useGradleDaemon()
+  const mavenOptions = newClassCache()
   let cluster: ClusterFixture
   let [admin, ci, developer]: Actor[] = []
   /** What the command has printed, by the name of the file. */
@@ -99,14 +101,9 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       'gradle.properties': pasted['gradle.properties'],
       'settings.gradle': `${pasted['settings.gradle']}\nbuildCache { local { enabled = false } }\n${includes}`,
     })
-    const flags = [
-      '--no-daemon',
-      '--console=plain',
-      '--gradle-user-home',
-      join(directory, 'gradle'),
-    ]
-    const env = { GRADLE_OPTS, AETHER_TOKEN: who.token, CI: who === ci ? 'true' : undefined }
-    const { code, output } = await run('gradle-current', [...flags, 'jar'], { cwd: project, env })
+    const flags = ['--console=plain', '--gradle-user-home', join(directory, 'gradle')]
+    const env = { AETHER_TOKEN: who.token, CI: who === ci ? 'true' : undefined }
+    const { code, output } = await run(gradle, [...flags, 'jar'], { cwd: project, env })
     expect(code, output).toBe(0)
     expect(output).not.toMatch(/cache was disabled|Could not (load|store) entry/)
     expect(existsSync(join(project, 'app/build/libs/app.jar'))).toBe(true)
@@ -157,7 +154,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       ...options,
     ]
     const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
-    const env = { MAVEN_OPTS, AETHER_TOKEN: who.token }
+    const env = { MAVEN_OPTS: mavenOptions, AETHER_TOKEN: who.token }
     const ran = await withLock('maven-plugins', () => run(mvn, flags, { cwd: project, env }))
     return { ...ran, project }
   }
@@ -177,16 +174,19 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     expect(await mavenBuild('untested', developer, '-DskipTests')).toEqual(NOTHING)
   })
 
-  /** A project of one module, whose version is given on the command line. */
-  function library(artifactId: string, plugin = '', body = '') {
-    const build = `<build><plugins>${plugin}</plugins></build>`
-    const pom = maven.pom({
-      artifactId,
-      version: `\${revision}`,
-      url: admin.url,
-      body: build + body,
-    })
-    return { 'pom.xml': pom, 'src/main/java/A.java': 'class A {}' }
+  /** A project of independent modules, whose version is given on the command line. */
+  function libraries(names: string[], plugin: string, dependencies = '') {
+    const body = `<build><plugins>${plugin}</plugins></build>${dependencies}`
+    const files = names.flatMap((artifactId) => [
+      [
+        `${artifactId}/pom.xml`,
+        maven.pom({ artifactId, version: `\${revision}`, url: admin.url, body }),
+      ],
+      [`${artifactId}/src/main/java/A.java`, 'class A {}'],
+    ])
+    const modules = `<modules>${names.map((name) => `<module>${name}</module>`).join('')}</modules>`
+    const root = { artifactId: 'all', version: '1', packaging: 'pom', url: admin.url }
+    return { ...Object.fromEntries(files), 'pom.xml': maven.pom({ ...root, body: modules }) }
   }
 
   async function succeed(files: Record<string, string>, ...options: string[]) {
@@ -209,60 +209,43 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     expect(await (await fetch(`${url}.pom`, request)).text()).toContain('<version>1.0</version>')
   }
 
-  it('lets Maven deploy a release with its own jar after the snapshot', BUILDS, async () => {
-    const files = library('released', FLATTEN)
-    await succeed(files, '-Drevision=1.0-SNAPSHOT', 'deploy')
-    await succeed(files, '-Drevision=1.0', 'deploy')
-    await expectReleased('released')
-  })
-
-  it('lets Maven install and deploy a module that it has restored', {
+  it('lets Maven deploy a module that it has restored, only tested, or built as a snapshot', {
     ...BUILDS,
   }, async () => {
-    const files = library('restored', FLATTEN)
+    const names = ['snapshot', 'tested', 'restored']
+    const files = libraries(names, FLATTEN)
+    await succeed(files, '-pl', 'snapshot', '-Drevision=1.0-SNAPSHOT', 'deploy')
+    await succeed(files, '-pl', 'tested', '-Drevision=1.0', 'test')
+    await succeed(files, '-pl', 'restored', '-Drevision=1.0', '-Dmaven.deploy.skip=true', 'deploy')
     const installed = join(PLUGIN_CACHE, GROUP_PATH, 'restored')
-    await succeed(files, '-Drevision=1.0', '-Dmaven.deploy.skip=true', 'deploy')
     rmSync(installed, { recursive: true })
-    expect(await succeed(files, '-Drevision=1.0', 'deploy')).toContain('(cached): compiler:compile')
+
+    const output = await succeed(files, '-Drevision=1.0', 'deploy')
+    const restored = output.split('] Building ').find((part) => part.startsWith('restored '))
+    expect(restored).toContain('(cached): compiler:compile')
     expect(existsSync(join(installed, '1.0/restored-1.0.jar'))).toBe(true)
-    await expectReleased('restored')
+    for (const name of names) await expectReleased(name)
   })
 
-  it('lets Maven deploy the classes after a build that has made no jar', BUILDS, async () => {
-    const files = library('tested', FLATTEN)
-    await succeed(files, '-Drevision=1.0', 'test')
-    await succeed(files, '-Drevision=1.0', 'deploy')
-    await expectReleased('tested')
+  it('lets Maven fail tests of both kinds after a build that ignored them', BUILDS, async () => {
+    const names = ['ATest', 'AIT']
+    const files = libraries(names, FAILSAFE, JUNIT)
+    for (const name of names) {
+      files[`${name}/src/test/java/${name}.java`] =
+        `public class ${name} { @org.junit.Test public void fails() { assert false; } }`
+    }
+    const options = ['-Drevision=1.0', '--fail-at-end', 'verify']
+    await succeed(files, '-Dmaven.test.failure.ignore=true', ...options)
+    const { code, output } = await runMaven(files, developer, options)
+    expect(code).toBe(1)
+    for (const name of names) expect(output).toContain(`project ${name}: There are test failures`)
   })
 
-  it.each(['ATest', 'AIT'])(
-    'lets Maven fail %s after a build that ignored it',
-    BUILDS,
-    async (name) => {
-      const files = {
-        ...library(`ignored-${name}`, FAILSAFE, JUNIT),
-        [`src/test/java/${name}.java`]: `public class ${name} { @org.junit.Test public void fails() { assert false; } }`,
-      }
-      await succeed(files, '-Drevision=1.0', '-Dmaven.test.failure.ignore=true', 'verify')
-      const { code, output } = await runMaven(files, developer, ['-Drevision=1.0', 'verify'])
-      expect(code).toBe(1)
-      expect(output).toContain('There are test failures')
-    },
-  )
-
+  // The kill comes first: a warm Gradle daemon might finish its build before it.
   describe.each([
     { tool: 'Gradle', build: gradleBuild, victim: 'n2' },
     { tool: 'Maven', build: mavenBuild, victim: 'n3' },
-  ])('with $tool', ({ tool, build, victim }) => {
-    it('spares a developer what CI has compiled', BUILDS, async () => {
-      const before = await figures()
-      expect(await build('first', ci)).toEqual(ALL)
-      expect(await build('first', developer)).toEqual(NOTHING)
-      const after = await figures()
-      expect(after.hits - before.hits).toBeGreaterThanOrEqual(MODULES.length)
-      expect(after.misses - before.misses).toBeGreaterThanOrEqual(MODULES.length)
-    })
-
+  ])('with $tool', { shuffle: false }, ({ tool, build, victim }) => {
     it('keeps all of a build during which a node is killed', BUILDS, async () => {
       const before = await storedHere()
       const building = build('second', ci)
@@ -276,7 +259,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       await cluster.node(victim).ready()
     })
 
-    it('makes room for a build when it is full', BUILDS, async () => {
+    it('spares a developer what CI has compiled, and makes room for it', BUILDS, async () => {
       const filler = (at: number) => `build-cache/${hex('md5', tool + at)}`
       const put = async (at: number, bytes: number) =>
         expect((await ci.send('PUT', filler(at), noise(bytes, tool + at))).status).toBe(201)
@@ -284,9 +267,13 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       for (let at = 0; at < 10; at++) await put(at, CACHE_BYTES / 8)
       await expect.poll(usedBytes, SOON).toBeLessThanOrEqual(0.9 * CACHE_BYTES)
       await put(10, CACHE_BYTES - (await usedBytes()))
+      const before = await figures()
       expect(await build('third', ci)).toEqual(ALL)
       await expect.poll(usedBytes, SOON).toBeLessThan(CACHE_BYTES)
       expect(await build('third', developer)).toEqual(NOTHING)
+      const after = await figures()
+      expect(after.hits - before.hits).toBeGreaterThanOrEqual(MODULES.length)
+      expect(after.misses - before.misses).toBeGreaterThanOrEqual(MODULES.length)
       expect([await ci.status(filler(0)), await ci.status(filler(10))]).toEqual([404, 200])
       expect(await figures()).toMatchObject({ discarded: 0 })
     })
