@@ -10,7 +10,7 @@ import { gradle } from './gradle.ts'
 import { isInstalled } from './maven.ts'
 
 // Gradle need not be on the machine that proves a change, so without it there are no such tests rather than skipped ones.
-const isMissing = !isInstalled('gradle', '--version')
+const isMissing = !isInstalled('which', 'gradle')
 if (isMissing) console.log('gradle is not installed: what it resolves is not tested')
 
 const DIRECTORY = 'com/example/gradle/app'
@@ -68,19 +68,6 @@ describe('what Gradle publishes', () => {
     return { project, output }
   }
 
-  /** The files that Gradle resolves for a version or a range of them, with their digests. */
-  async function resolved(version: string): Promise<Record<string, string>> {
-    const build = `repositories { maven { url = '${server.url}/repository/public' } }
-       configurations { needed }
-       dependencies { needed 'com.example.gradle:app:${version}' }
-       task fetch(type: Copy) { from configurations.needed; into 'got' }`
-    const { project } = await runTask(build, 'fetch')
-    const got = join(project, 'got')
-    return Object.fromEntries(
-      readdirSync(got).map((name) => [name, hex('sha256', readFileSync(join(got, name)))]),
-    )
-  }
-
   beforeAll(async () => {
     await publish('releases', '1.9')
     await publish('releases', '1.10')
@@ -95,17 +82,26 @@ describe('what Gradle publishes', () => {
   })
 
   if (isMissing) return
-  for (const [version, name, fileVersion] of [
-    ['1.9', 'app-1.9.jar', '1.9'],
-    ['1.+', 'app-1.10.jar', '1.10'],
-    ['[1.0,1.10)', 'app-1.9.jar', '1.9'],
-    ['2.0-SNAPSHOT', 'app-2.0-SNAPSHOT.jar', '2.0-20260101.110000-2'],
-  ]) {
-    const tags = version === '2.0-SNAPSHOT' ? ['ci'] : []
-    it(`resolves with Gradle: ${version}`, { tags }, async () => {
-      expect(await resolved(version)).toEqual({ [name]: hex('sha256', jarOf(fileVersion)) })
-    })
-  }
+  it('resolves with Gradle: a version, ranges and a SNAPSHOT', { tags: ['ci'] }, async () => {
+    const cases = [
+      ['1.9', 'app-1.9.jar', '1.9'],
+      ['1.+', 'app-1.10.jar', '1.10'],
+      ['[1.0,1.10)', 'app-1.9.jar', '1.9'],
+      ['2.0-SNAPSHOT', 'app-2.0-SNAPSHOT.jar', '2.0-20260101.110000-2'],
+    ]
+    const copies = cases.map(
+      ([version], at) =>
+        `from(configurations.detachedConfiguration(dependencies.create('com.example.gradle:app:${version}'))) { into '${at}' }`,
+    )
+    const build = `repositories { maven { url = '${server.url}/repository/public' } }
+      task fetch(type: Copy) { into 'got'; ${copies.join('\n')} }`
+    const { project } = await runTask(build, 'fetch')
+    for (const [at, [version, name, fileVersion]] of cases.entries()) {
+      const got = join(project, 'got', `${at}`)
+      expect(readdirSync(got), version).toEqual([name])
+      expect(readFileSync(join(got, name)).equals(jarOf(fileVersion)), version).toBe(true)
+    }
+  })
 
   it('publishes a SNAPSHOT to the snapshots with the build that is shown', async () => {
     const shown = welcome({
