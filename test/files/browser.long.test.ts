@@ -1,10 +1,11 @@
-/** Chromium with the links and forms of the newest boto3, on three nodes and beside Garage. */
+/** Chromium with the links and forms of the newest boto3, on one node and beside Garage. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../console/chromium.ts'
 import { checkPage, openConsole, see } from '../console/fixture.ts'
 import { download, s3Client } from './client.ts'
@@ -15,24 +16,29 @@ const execute = promisify(execFile)
 
 let site: FilesSite
 let origin: string
+let browser: Browser
+let signed: Awaited<ReturnType<typeof sign>>
 const pages = createServer((_request, response) => response.end('<!doctype html>'))
 
 beforeAll(async () => {
-  site = await FilesSite.open()
+  site = await FilesSite.open(['n1'])
   await execute('python3', ['-m', 'venv', join(site.directory, 'python')])
   const packages = ['boto3', 'django-storages', 's3cmd']
-  await execute(join(site.directory, 'python/bin/pip'), ['install', '--quiet', ...packages])
+  const pip = join(site.directory, 'python/bin/pip')
+  await execute(pip, ['install', '--quiet', '--no-compile', ...packages])
   await once(pages.listen(0, '127.0.0.1'), 'listening')
   origin = `http://127.0.0.1:${pages.address().port}`
+  signed = await sign({ endpoint: site.endpoint('n1'), credentials: site.credentials })
+  browser = await launchChromium()
 }, 600_000)
-beforeEach(() => site.served())
 afterAll(async () => {
   pages.close()
+  await browser?.close()
   await site?.close()
 })
 
-/** Creates the bucket with one object and a CORS rule. */
-async function sign({ endpoint, credentials }, bucket: string) {
+/** Creates the bucket `uploads` with one object and a CORS rule. */
+async function sign({ endpoint, credentials }) {
   const env = {
     HOME: site.directory,
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -41,20 +47,16 @@ async function sign({ endpoint, credentials }, bucket: string) {
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   }
-  const args = [join(import.meta.dirname, 'sign.py'), bucket, 'a b+c/ä €.txt', origin]
+  const args = [join(import.meta.dirname, 'sign.py'), 'uploads', 'a b+c/ä €.txt', origin]
   return JSON.parse(
     (await execute(join(site.directory, 'python/bin/python'), args, { env })).stdout,
   )
 }
 
-function aether() {
-  return { endpoint: site.endpoint('n1'), credentials: site.credentials }
-}
-
 async function newPage() {
-  const browser = await launchChromium()
-  onTestFinished(() => browser.close())
-  return browser.newPage()
+  const page = await browser.newPage()
+  onTestFinished(() => page.close())
+  return page
 }
 
 /** The status that a page gets for a PUT, a form, and a form whose file is too large. */
@@ -80,37 +82,34 @@ async function uploadFromPage(uploads): Promise<number[]> {
 }
 
 test('the default links of boto3, django-storages and s3cmd work', async () => {
-  for (const [library, url] of Object.entries((await sign(aether(), 'linked')).links)) {
+  for (const [library, url] of Object.entries(signed.links)) {
     expect(await (await fetch(url)).text(), library).toBe('hello')
   }
 })
 
 test.each(['v2', 'v4'])('a page uploads with signatures of %s', async (version) => {
-  expect(await uploadFromPage((await sign(aether(), 'uploads'))[version])).toEqual([200, 204, 400])
-  expect(`${await download(site.client('n3'), 'uploads', `${version}/form.txt`)}`).toBe('posted')
+  expect(await uploadFromPage(signed[version])).toEqual([200, 204, 400])
+  expect(`${await download(site.client('n1'), 'uploads', `${version}/form.txt`)}`).toBe('posted')
 })
 
 test.skipIf(!hasGarage)('Garage takes the same uploads', async () => {
   const garage = await startGarage(join(site.directory, 'garage'))
   onTestFinished(() => garage.stop())
-  const statuses = await uploadFromPage((await sign(garage, 'uploads')).v4)
+  const statuses = await uploadFromPage((await sign(garage)).v4)
   expect(statuses.slice(0, 2)).toEqual([200, 204])
   const s3 = s3Client(garage.endpoint, garage.credentials)
   expect(`${await download(s3, 'uploads', 'v4/form.txt')}`).toBe('posted')
 })
 
-test('a published page is shown by every node, and runs no script', async () => {
+test('a published page is shown, and runs no script', async () => {
   const [s3, Bucket] = [site.client('n1'), 'pages']
   await s3.createBucket({ Bucket })
   const Body = '<p>still</p><script>document.body.textContent = "ran"</script>'
   await s3.putObject({ Bucket, Key: 'a.html', Body, ContentType: 'text/html', ACL: 'public-read' })
-  expect(await site.succeed('files publish shop pages --as shop-pages')).toContain('/shop-pages/')
-  expect(await site.succeed('files list', 'n2')).toMatch(/pages .* shop-pages/)
+  await site.succeed('files publish shop pages --as shop-pages')
   const page = await newPage()
-  await page.goto(`${site.endpoint('n3')}/shop-pages/a.html`)
+  await page.goto(`${site.endpoint('n1')}/shop-pages/a.html`)
   expect(await page.innerText('body')).toBe('still')
-  await site.succeed('files unpublish shop pages')
-  expect((await fetch(`${site.endpoint('n2')}/shop-pages/a.html`)).status).toBe(403)
 })
 
 test('the console browses a bucket', async () => {
@@ -119,7 +118,7 @@ test('the console browses a bucket', async () => {
   const numbered = Array.from({ length: 101 }, (_, at) => `2026/<b>/${1_000 + at}.jpg`)
   await Promise.all(['top.txt', ...numbered].map((Key) => s3.putObject({ Bucket, Key, Body: 'a' })))
   const token = site.arena.cluster.credentials['Authorization']?.replace('Bearer ', '')
-  const page = await openConsole(site.arena.node('n2').origin, '/services/files', { token })
+  const page = await openConsole(site.arena.node('n1').origin, '/services/files', { token })
   const row = page.getByRole('row').filter({ hasText: Bucket })
   await row.waitFor()
   await page.setViewportSize({ width: 390, height: 800 })

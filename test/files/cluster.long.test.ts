@@ -84,6 +84,18 @@ test('three nodes add to one object without losing an update', async () => {
   expect(`${await download(site.client('n2'), name.Bucket, name.Key)}`).toBe('30')
 })
 
+test('a published bucket is served by every node, until it is unpublished', async () => {
+  const [s3, Bucket] = [site.client('n1'), 'pages']
+  await s3.createBucket({ Bucket })
+  await s3.putObject({ Bucket, Key: 'a.html', Body: 'page', ACL: 'public-read' })
+  const get = (id) => fetch(`${site.endpoint(id)}/shop-pages/a.html`)
+  expect(await site.succeed('files publish shop pages --as shop-pages')).toContain('/shop-pages/')
+  expect(await site.succeed('files list', 'n2')).toMatch(/pages .* shop-pages/)
+  expect(await (await get('n3')).text()).toBe('page')
+  await site.succeed('files unpublish shop pages')
+  expect((await get('n2')).status).toBe(403)
+})
+
 test('deleting a blueprint with its data removes its buckets and frees the disks', async () => {
   const chunksOf = (id) =>
     readdirSync(join(site.arena.node(id).data, 'chunks'), { recursive: true, withFileTypes: true })
