@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { ROOT } from '../../../scripts/packages.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
 import { isPebbleMissing } from '../../support/fixture/pebble.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { GROUP, Maven } from '../clients/maven.ts'
 import { until } from '../hosts/bed.ts'
@@ -79,7 +80,8 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
     const intermediate = await onClient('curl -fsSk https://localhost:15000/intermediates/0')
     const key = new X509Certificate(intermediate).publicKey.export({ type: 'spki', format: 'der' })
     const executablePath = clientFile('chromium')
-    const script = `#!/bin/sh\nexec ${client().prefix.join(' ')} chromium "$@"\n`
+    const program = '$(command -v chromium-headless-shell || command -v chromium)'
+    const script = `#!/bin/sh\nexec ${client().prefix.join(' ')} ${program} "$@"\n`
     writeFileSync(executablePath, script, { mode: 0o755 })
     // Chromium has no option for a root, but can trust the key that has signed a certificate.
     const args = [`--ignore-certificate-errors-spki-list=${hash('sha256', key, 'base64')}`]
@@ -94,8 +96,8 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
     await page.getByText(`<url>${url}/repository/public</url>`).first().waitFor()
   }
 
-  /** Signs in, deploys a version with Maven, and builds against it with Gradle. */
-  async function useRepository(url: string, version: string): Promise<void> {
+  /** Signs in, sets up the builds, and deploys and downloads a file. */
+  async function useRepository(url: string, version: string, withBuilds = rounds(false, true)) {
     await untilServed(`${url}/health/ready`)
     const status = `curl -s -o /dev/null -w '%{http_code}' ${url}/repository/releases/`
     expect(await onClient(status)).toBe('401')
@@ -103,8 +105,19 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
       rm -rf .m2 .gradle
       echo '${PASSWORD}' | aether login --user ann >&2
       export AETHER_TOKEN=$(aether token create builds-${version} --role deploy)
+      echo ${version} >notes.txt
+      aether deploy notes.txt --group com.acme --artifact notes --version ${version} >&2
+      curl -fsS -u :$AETHER_TOKEN ${url}/repository/public/com/acme/notes/${version}/notes-${version}.txt |
+        cmp - notes.txt
       aether setup maven --write >&2
       aether setup gradle --write`)
+    for (const folder of ['.m2', '.gradle']) await onClient(`grep -rF ${url}/repository/ ${folder}`)
+    if (withBuilds) await runBuilds(url, version, snippet)
+    await signInWithChromium(url)
+  }
+
+  /** Deploys a version with Maven, and builds against it with Gradle. */
+  async function runBuilds(url: string, version: string, snippet: string): Promise<void> {
     const maven = new Maven(temporaryDirectory(), url)
     const library = maven.project({ 'pom.xml': maven.pom({ artifactId: 'lib', version }) })
     await onClient(`cd ${library}; mvn -B -Dmaven.repo.local=${maven.localRepository()} deploy`)
@@ -116,7 +129,6 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
       'src/main/java/App.java': 'class App {}',
     })
     expect(await onClient(`cd ${build}; gradle-current --no-daemon build`)).toContain('SUCCESSFUL')
-    await signInWithChromium(url)
   }
 
   async function install(): Promise<void> {
@@ -145,7 +157,7 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
       USER,
     )
     await onClient(`echo '${PASSWORD}' | aether login --link '${link}'`)
-    await useRepository(URL, '1')
+    await useRepository(URL, '1', true)
     expect(pebble.log.orders).toBe(1)
     expect(await onClient(`curl -sS -w '%{redirect_url}' repo.example.com/a`)).toContain(`${URL}/a`)
     for (const port of [8000, 8080]) {
