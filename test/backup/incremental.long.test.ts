@@ -60,25 +60,17 @@ test('a backup adds about what was deployed, after few writes or many', async ()
   await expectVersions(node, fourth.id, 251, (at) => at !== 50)
 })
 
-test('the bytes of a deleted small file leave the backups of an unchanged partition', async () => {
+test('the bytes of a deleted small file leave the backups, also if it was deployed again', async () => {
   const node = await startNode()
   await deploy(node, 1, 3)
+  // Another artifact, so that the partition of `lib` does not change after the deletion.
+  for (let at = 11; at <= 19; at++) await node.deploy(jarPath('again', `${at}`), jarOf(at))
   await node.json('backup', 'create', 'out')
-  await node.json('delete', 'com.acme:lib:1.2', '--purge')
+  for (const name of ['lib:1.2', 'again:12'])
+    await node.json('delete', `com.acme:${name}`, '--purge')
+  await node.deploy(jarPath('again', '12'), jarOf(20))
   for (let count = 0; count < 16; count++) await node.json('backup', 'create', 'out', '--keep', '1')
   const { id } = await node.json('backup', 'create', 'out', '--keep', '1')
-  expect(isInBackups(node, jarOf(2))).toBe(false)
+  expect([2, 12, 20].filter((at) => isInBackups(node, jarOf(at)))).toEqual([20])
   await expectVersions(node, id, 3, (at) => at !== 2)
-})
-
-test('the bytes of a small file leave the backups if it was deleted and deployed again', async () => {
-  const node = await startNode()
-  await deploy(node, 1, 9)
-  await node.json('backup', 'create', 'out')
-  await node.json('delete', 'com.acme:lib:1.2', '--purge')
-  await node.deploy(pathOf(2), jarOf(20))
-  for (let count = 0; count <= 16; count++)
-    await node.json('backup', 'create', 'out', '--keep', '1')
-  expect(isInBackups(node, jarOf(2))).toBe(false)
-  expect(isInBackups(node, jarOf(20))).toBe(true)
 })
