@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, filesIn, jarPath, MiB, sha256, startNode } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
@@ -16,7 +17,8 @@ function chunksIn(data: string): string[] {
 const reportOf = async (node: Admin) =>
   JSON.parse((await node.run('storage', '--json')).stdout).nodes[0]
 
-describe.each(SERVERS)('with %s as the store', (server) => {
+// `offload.long.test.ts` keeps its chunks in the other server.
+describe.each(rounds(SERVERS.slice(-1), SERVERS))('with %s as the store', (server) => {
   let store: Awaited<ReturnType<typeof startStore>>
   beforeAll(async () => {
     store = await startStore(server)
@@ -176,26 +178,28 @@ describe.each(SERVERS)('with %s as the store', (server) => {
       stdout: expect.stringMatching(/\/copied\b.*\[storage\]/),
     })
   })
+})
 
-  test('a backup goes there, is pruned, verified and restored', async () => {
-    const url = `s3://${BUCKET}/back ups`
-    const node = await startNode()
-    const bytes = bytesOf('app', 5 * MiB)
-    await node.deploy(jarPath('app'), bytes)
-    await node.json('backup', 'create', url)
-    await node.deploy(jarPath('late'), bytesOf('late', 300))
-    const second = await node.json('backup', 'create', `${url}/`, '--keep', '1')
-    expect(second).toMatchObject({ directory: url, removed: [expect.any(String)] })
-    expect(second.addedBytes).toBeLessThan(MiB)
-    expect((await node.json('backup', 'list', url)).backups).toMatchObject([{ id: second.id }])
-    expect((await node.json('backup', 'verify', url)).checkedBytes).toBeGreaterThan(5 * MiB)
-    expect(await store.keys('back ups/locks/')).toEqual([])
+test.each(SERVERS)('a backup goes to %s, is pruned, verified and restored', async (server) => {
+  const store = await startStore(server)
+  onTestFinished(() => store.close())
+  const url = `s3://${BUCKET}/back ups`
+  const node = await startNode()
+  const bytes = bytesOf('app', 5 * MiB)
+  await node.deploy(jarPath('app'), bytes)
+  await node.json('backup', 'create', url)
+  await node.deploy(jarPath('late'), bytesOf('late', 300))
+  const second = await node.json('backup', 'create', `${url}/`, '--keep', '1')
+  expect(second).toMatchObject({ directory: url, removed: [expect.any(String)] })
+  expect(second.addedBytes).toBeLessThan(MiB)
+  expect((await node.json('backup', 'list', url)).backups).toMatchObject([{ id: second.id }])
+  expect((await node.json('backup', 'verify', url)).checkedBytes).toBeGreaterThan(5 * MiB)
+  expect(await store.keys('back ups/locks/')).toEqual([])
 
-    const restored = await startNode(node.home)
-    await restored.json('backup', 'restore', url)
-    expect(await restored.digest(jarPath('app'))).toBe(sha256(bytes))
+  const restored = await startNode(node.home)
+  await restored.json('backup', 'restore', url)
+  expect(await restored.digest(jarPath('app'))).toBe(sha256(bytes))
 
-    const { exitCode, stderr } = await node.run('backup', 'create', 's3://absent/backups')
-    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/s3:\/\/absent.*\bmb\b/s)])
-  })
+  const { exitCode, stderr } = await node.run('backup', 'create', 's3://absent/backups')
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/s3:\/\/absent.*\bmb\b/s)])
 })
