@@ -1,7 +1,9 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import {
+  chmodSync,
   copyFileSync,
+  cpSync,
   existsSync,
   linkSync,
   mkdirSync,
@@ -10,16 +12,16 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { withoutSettings } from '../../support/fixture/environment.ts'
-import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
+import { MAVEN_OPTS, SHORT_LIVED } from '../../support/fixture/jvm.ts'
 import { withLock } from '../../support/fixture/port.ts'
 import { rounds } from '../../support/fixture/seed.ts'
 
 /** Why Maven cannot be run here; undefined when it can. */
 export function missingMaven(): string | undefined {
-  const missing = ['java', 'mvn'].find((command) => !isInstalled(command, '-version'))
-  return missing === undefined ? undefined : `${missing} is not installed`
+  if (!isInstalled('java', '-version')) return 'java is not installed'
+  return isInstalled('which', 'mvn') ? undefined : 'mvn is not installed'
 }
 
 /** Whether a program runs with this argument. */
@@ -131,14 +133,17 @@ export class Maven {
   /** Another version of Maven, which this one fetches. */
   async fetchMaven(version: string): Promise<Maven> {
     const directory = join(this.#directory, `maven-${version}`)
-    const artifact = `org.apache.maven:apache-maven:${version}:zip:bin`
-    const flags = [`-Dartifact=${artifact}`, `-DoutputDirectory=${directory}`]
-    const unpack = `${DEPENDENCY_PLUGIN}:unpack`
-    const { code, output } = await this.#mvn(this.#directory, [unpack, ...flags], PLUGIN_CACHE)
-    if (code !== 0) throw new Error(`Maven ${version} cannot be fetched:\n${output}`)
     const home = join(directory, `apache-maven-${version}`)
-    blockOtherRepositories(join(home, 'conf', 'settings.xml'))
-    return new Maven(directory, this.#url, join(home, 'bin', 'mvn'))
+    const program = join(home, 'bin', 'mvn')
+    if (!existsSync(program)) {
+      const zip = await this.#fetch(`org.apache.maven:apache-maven:${version}:zip:bin`)
+      mkdirSync(directory, { recursive: true })
+      const options = SHORT_LIVED.map((option) => `-J${option}`)
+      execFileSync('jar', [...options, 'xf', zip], { cwd: directory })
+      chmodSync(program, 0o755)
+      blockOtherRepositories(join(home, 'conf', 'settings.xml'))
+    }
+    return new Maven(directory, this.#url, program)
   }
 
   /** Fetches these `group:artifact:version` with all that they need; resolves with their class path. */
@@ -156,15 +161,25 @@ export class Maven {
     return join(project, 'target', 'dependency', '*')
   }
 
-  /** Fetches `group:artifact:version:extension:classifier`; resolves with the file's path. */
+  /** Fetches `group:artifact:version:extension:classifier`; resolves with the path of a copy. */
   async fetchFile(coordinates: string): Promise<string> {
-    const project = this.project({})
-    const flags = [`-Dartifact=${coordinates}`, `-DoutputDirectory=${project}`]
+    const cached = await this.#fetch(coordinates)
+    const copy = join(this.project({}), basename(cached))
+    cpSync(cached, copy)
+    return copy
+  }
+
+  /** Resolves with the path in `PLUGIN_CACHE`. Maven runs only if the file is not there yet. */
+  async #fetch(coordinates: string): Promise<string> {
+    const [group, artifact, version, extension, classifier] = coordinates.split(':')
+    const name = `${artifact}-${version}-${classifier}.${extension}`
+    const path = join(PLUGIN_CACHE, ...group.split('.'), artifact, version, name)
+    if (existsSync(path)) return path
+    const flags = [`-Dartifact=${coordinates}`, `-DoutputDirectory=${this.project({})}`]
     const copy = `${DEPENDENCY_PLUGIN}:copy`
     const { code, output } = await this.#mvn(this.#directory, [copy, ...flags], PLUGIN_CACHE)
     if (code !== 0) throw new Error(`${coordinates} cannot be fetched:\n${output}`)
-    const [, artifact, version, extension, classifier] = coordinates.split(':')
-    return join(project, `${artifact}-${version}-${classifier}.${extension}`)
+    return path
   }
 
   /** Lets Maven fetch the plugins of a build, so that no test waits for them. Once for each Maven. */
@@ -213,8 +228,8 @@ export class Maven {
       if (!entry.isFile() || path.startsWith(GROUP_PATH) || TRANSIENT_FILE.test(path)) continue
       const target = join(repository, path)
       mkdirSync(dirname(target), { recursive: true })
-      // Jars are most of the bytes, and Maven never changes the jar of a plugin.
-      if (path.endsWith('.jar')) linkSync(source, target)
+      // Maven never writes into a file that it has downloaded.
+      if (/\.(?:jar|pom|zip)(?:\.sha1)?$/.test(path)) linkSync(source, target)
       else copyFileSync(source, target)
     }
     return repository
