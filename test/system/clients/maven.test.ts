@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { STATUS } from '../../../src/maven/http/problem.http.ts'
 import { Client, hex, metadataNaming } from '../../maven/protocol/client.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { dependency, GROUP, GROUP_PATH, Maven, missingMaven, type Run } from './maven.ts'
 import { startProxy } from './meddling-proxy.ts'
@@ -140,8 +141,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     for (const content of ['first', 'second']) {
       writeFileSync(image, content)
       const goal = ['deploy:deploy-file', ...target, ...deployed, ...main, ...attached]
-      succeeded(await maven.mvn(directory, goal, local))
-      succeeded(await maven.mvn(consumer, ['compile', '-U'], local))
+      succeeded(await maven.mvn(consumer, [...goal, 'compile', '-U'], local))
       const resolved = join(
         local,
         GROUP_PATH,
@@ -153,15 +153,18 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     }
   })
 
-  // These take other answers to what is not there yet than the installed one.
-  it.each(['3.9.16', '3.10.2'])('takes the first build from Maven %s too', async (version) => {
-    const newer = await maven.fetchMaven(version)
-    const artifactId = `first-${version}`
-    const pom = newer.pom({ artifactId, version: '1.0-SNAPSHOT', packaging: 'pom' })
-    const deploy = 'org.apache.maven.plugins:maven-deploy-plugin:2.7:deploy'
-    succeeded(await newer.mvn(newer.project({ 'pom.xml': pom }), [deploy]))
-    expect(await versionsOf(artifactId, 'snapshots')).toEqual(['1.0-SNAPSHOT'])
-  })
+  // Versions differ in the responses that they accept for what is not there yet.
+  it.each(rounds(['3.9.16'], ['3.9.16', '3.10.2']))(
+    'takes the first build from Maven %s too',
+    async (version) => {
+      const newer = await maven.fetchMaven(version)
+      const artifactId = `first-${version}`
+      const pom = newer.pom({ artifactId, version: '1.0-SNAPSHOT', packaging: 'pom' })
+      const deploy = 'org.apache.maven.plugins:maven-deploy-plugin:2.7:deploy'
+      succeeded(await newer.mvn(newer.project({ 'pom.xml': pom }), [deploy]))
+      expect(await versionsOf(artifactId, 'snapshots')).toEqual(['1.0-SNAPSHOT'])
+    },
+  )
 
   it('finds the highest version of a range', async () => {
     for (const version of ['1.2', '1.10', '1.9', '2.0', '1.11-rc-1']) {
@@ -174,16 +177,16 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     expect(jar.toString()).toBe('jar 1.10')
   })
 
-  it('lists all of 8 versions that are deployed at once', async () => {
-    const versions = Array.from({ length: 8 }, (_, index) => `1.${index}`)
+  it('lists all versions that are deployed at once', async () => {
+    const versions = Array.from({ length: rounds(2, 8) }, (_, index) => `1.${index}`)
     const projects = versions.map((version) => jarProject('parallel', version))
     const runs = await Promise.all(projects.map((project) => maven.mvn(project, ['deploy'])))
     for (const one of runs) succeeded(one)
     expect(await versionsOf('parallel')).toEqual(versions)
   })
 
-  it('keeps all of 6 snapshot builds that are deployed at once', async () => {
-    const projects = Array.from({ length: 6 }, (_, index) =>
+  it('keeps all snapshot builds that are deployed at once', async () => {
+    const projects = Array.from({ length: rounds(2, 6) }, (_, index) =>
       jarProject('builds', '1.0-SNAPSHOT', `build ${index}`),
     )
     const deploy = async (project: string): Promise<void> => {
@@ -245,7 +248,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     const broken = await maven.mvn(jarProject('again', '1.0', 'zeroth'), ['deploy', through])
     expect(broken.output).toMatch(/again-1\.0\.pom.*502/)
     const stem = `releases/${GROUP_PATH}/again/1.0/again-1.0`
-    expect((await client.get(`${stem}.jar`)).headers['cache-control']).toBe('no-cache')
+    // A GET would count as a download, after which the file is never replaced.
+    const unfinished = await client.send('HEAD', `/repository/${stem}.jar`)
+    expect(unfinished.headers['cache-control']).toBe('no-cache')
     isBroken = false
     succeeded(await maven.mvn(jarProject('again', '1.0', 'first'), ['deploy', through]))
     proxy.close()
