@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { missingMaven, run } from '../../system/clients/maven.ts'
 import { sharedSite } from './shared-site.ts'
 import { NODES, until } from './site.ts'
@@ -13,6 +14,9 @@ const EXAMPLE = fileURLToPath(new URL('../../../examples/shop', import.meta.url)
 const PAGE = readFileSync(join(EXAMPLE, 'README.md'), 'utf8')
 
 const STOCK_HEALTH = '/stock/actuator/health/readiness'
+
+/** Spring Boot takes long to start, so only the search runs as many as the example has. */
+const WEB_INSTANCES = rounds(1, 3)
 
 const missing = missingMaven()
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
@@ -29,6 +33,7 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
     cpSync(EXAMPLE, shop, { recursive: true, filter: (path) => !path.endsWith('target') })
     // Here all nodes, JVMs and clients share one machine.
     edit((text) => text.replaceAll('health =', 'start_timeout = "5m"\nhealth ='))
+    edit((text) => text.replace('instances = 3', `instances = ${WEB_INSTANCES}`))
     expect(await follow('mvn deploy -DskipTests')).toMatchObject({ exitCode: 0 })
     expect(await follow('aether secret set shop-db', 'a password\n')).toMatchObject({ exitCode: 0 })
     expect(await follow('aether blueprint apply shop.toml')).toMatchObject({ exitCode: 0 })
@@ -112,12 +117,8 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
     const kept = async () =>
       (await site.status('shop', at)).instances.filter(({ slice }) => slice === 'shop-stock')
     await site.switchOff(home)
-    await until(async () => {
-      const { instances } = await site.status('shop', at)
-      return (
-        instances.filter(({ slice, node }) => slice === 'shop-web' && node !== home).length === 3
-      )
-    })
+    await until(async () => (await kept()).some(({ state }) => state === 'lost'))
+    await site.movedFrom(home, 'shop', WEB_INSTANCES)
     expect(await kept()).toMatchObject([{ id, node: home, state: 'lost' }])
     expect((await sendRequest(`${site.router(at)}/stock/1`)).status).toBe(503)
     await site.arena.start()
