@@ -10,18 +10,21 @@ import { Publisher } from '../../cli/commands/mirror/sides.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { type Server, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
+import { useGradleDaemon } from './gradle.ts'
 import { isInstalled, Maven } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const KEY = 'k7Qm2xVb9TzR'
 const STRICT = 'org.gradle.warning.mode=fail\norg.gradle.caching=true'
 
+const CURRENT = useGradleDaemon()
+
 const MODES = [
-  ['oldest', 'gradle', ''],
-  ['cached', 'gradle-current', `${STRICT}\norg.gradle.configuration-cache=true`],
-  ['isolated', 'gradle-current', `${STRICT}\norg.gradle.unsafe.isolated-projects=true`],
+  ['oldest', 'gradle --no-daemon', ''],
+  ['cached', CURRENT, `${STRICT}\norg.gradle.configuration-cache=true`],
+  ['isolated', CURRENT, `${STRICT}\norg.gradle.unsafe.isolated-projects=true`],
 ]
-const isMissing = MODES.some(([, program]) => !isInstalled('which', program))
+const isMissing = ['gradle', 'gradle-current'].some((program) => !isInstalled('which', program))
 
 /** A task that may be cached, and copies the libraries to `lib`. */
 const fetching = (library: string) => `configurations.create('used')
@@ -59,7 +62,7 @@ describe.skipIf(isMissing).each(MODES)('Gradle, %s', (mode, program, properties)
       ...Object.fromEntries(names.map((name) => [`${name}/build.gradle`, scripts[name]])),
       'settings.gradle': names.map((name) => `include '${name}'`).join('\n'),
       'gradle.properties': `${properties}\noldUsername=me\noldPassword=of-the-old-server`,
-      gradlew: `#!/bin/sh\nexec ${program} --no-daemon "$@"`,
+      gradlew: `#!/bin/sh\nexec ${program} "$@"`,
       ...files,
     })
     chmodSync(join(cwd, 'gradlew'), 0o755)
@@ -121,7 +124,7 @@ describe.skipIf(isMissing).each(MODES)('Gradle, %s', (mode, program, properties)
   }
 
   /** Debian's Gradle lacks the transport to publish over HTTP. */
-  const CURRENT = { gradlew: '#!/bin/sh\nexec gradle-current --no-daemon "$@"' }
+  const PUBLISHER = { gradlew: `#!/bin/sh\nexec ${CURRENT} "$@"` }
 
   test('a release with any kind of login is staged, and tested by a consumer', async () => {
     const typed = "credentials { username = 'me'; password = 'of-the-old-server' }"
@@ -131,11 +134,11 @@ describe.skipIf(isMissing).each(MODES)('Gradle, %s', (mode, program, properties)
       const output = await user.succeed(cwd, `${AETHER} stage run --hold -- ./gradlew publish`)
       return /aether stage publish (\S+)/.exec(output)[1]
     }
-    await stageOf(build({ typed: publishing('payroll', typed) }, CURRENT))
+    await stageOf(build({ typed: publishing('payroll', typed) }, PUBLISHER))
     const id = await stageOf(
       build(
         { app: publishing('payroll', fromProperties), api: publishing('payroll', '') },
-        CURRENT,
+        PUBLISHER,
       ),
     )
     expect(await ci.status('payroll/com/bank/')).toBe(404)
@@ -145,7 +148,7 @@ describe.skipIf(isMissing).each(MODES)('Gradle, %s', (mode, program, properties)
   })
 
   test('--repository does not override projects that name different repositories', async () => {
-    const cwd = build({ pay: publishing('payroll', ''), staff: publishing('hr', '') }, CURRENT)
+    const cwd = build({ pay: publishing('payroll', ''), staff: publishing('hr', '') }, PUBLISHER)
     const command = `${AETHER} stage run --repository payroll -- ./gradlew publish`
     const { code, output } = await new Developer(ci).bash(cwd, command)
     expect(code, output).not.toBe(0)
