@@ -3,16 +3,23 @@ import { cpSync, globSync, readdirSync, readFileSync, statSync, symlinkSync } fr
 import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { UNBUNDLED } from '../../src/cli/own-package.ts'
 import { readSliceJar } from '../../src/slice/jar.disk.ts'
-import { temporaryDirectory } from './fixture.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const run = promisify(execFile)
 const ROOT = join(import.meta.dirname, '../..')
 
-test('puts the program in place after all that it loads', async () => {
-  const root = await buildElsewhere()
+/** A checkout that has been built. */
+let root: string
+
+beforeAll(async () => {
+  root = checkout()
+  await run(process.execPath, [join(root, 'scripts/build.ts')])
+})
+
+test('puts the program in place after all that it loads', () => {
   const built = ['dist/cli', 'dist/runner', 'lib/infra'].flatMap((directory) =>
     readdirSync(join(root, directory)).map((name) => join(directory, name)),
   )
@@ -22,8 +29,7 @@ test('puts the program in place after all that it loads', async () => {
   expect(built.filter((path) => placed(path) > placed(main))).toEqual([])
 })
 
-test('imports only packages that are installed with it, and has the licences of the others', async () => {
-  const root = await buildElsewhere()
+test('imports only packages that are installed with it, and has the licences of the others', () => {
   const read = (path: string) => readFileSync(join(root, path), 'utf8')
   const imported = globSync('dist/cli/*.js', { cwd: root })
     .flatMap((path) => [...read(path).matchAll(/(?:^|[;}])import\b[^;"()]*from\s*"([^".]+)"/gm)])
@@ -34,7 +40,6 @@ test('imports only packages that are installed with it, and has the licences of 
 })
 
 test('makes modules that take little memory', async () => {
-  const root = await buildElsewhere()
   const jars = globSync(join(root, 'lib/infra/*.jar'))
   const modules = [
     ...globSync(join(root, 'dist/{cli,launch,runner}/*.js')).map((path) => readFileSync(path)),
@@ -58,21 +63,14 @@ test('packs the program that it has built first', async () => {
   expect(stdout).toMatch(/"lib\/infra\/artifact-repo-.*\.jar"/)
 })
 
-/** Builds a checkout; gives its directory. */
-async function buildElsewhere(): Promise<string> {
-  const root = checkout()
-  await run(process.execPath, [join(root, 'scripts/build.ts')])
-  return root
-}
-
 /** The directory of a checkout that shares all but the build with this one, and has none yet. */
 function checkout(): string {
-  const root = temporaryDirectory()
+  const directory = temporaryDirectory()
   for (const name of [
     ...['bin', 'lib/java', 'lib/slice', 'scripts', 'docs', 'package.json'],
     ...['.npmrc', 'LICENSE', 'README.md'],
   ])
-    cpSync(join(ROOT, name), join(root, name), { recursive: true })
-  for (const name of ['src', 'node_modules']) symlinkSync(join(ROOT, name), join(root, name))
-  return root
+    cpSync(join(ROOT, name), join(directory, name), { recursive: true })
+  for (const name of ['src', 'node_modules']) symlinkSync(join(ROOT, name), join(directory, name))
+  return directory
 }
