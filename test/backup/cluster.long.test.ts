@@ -134,17 +134,6 @@ async function backUpUnderLoad(admin: Admin, load: Load, meanwhile = async () =>
   }
 }
 
-test('a backup of three nodes under load restores into one', async () => {
-  const home = temporaryDirectory()
-  const [{ admins }, single] = await Promise.all([startCluster(home), startNode(home)])
-  const load = new Load(admins)
-  const check = await backUpUnderLoad(admins[1]!, load)
-  await load.stop()
-  await single.json('backup', 'verify', 'out')
-  await single.json('backup', 'restore', 'out')
-  await check(single)
-})
-
 test('a backup of one node under load restores into three, of which one may then die', async () => {
   const single = await startNode()
   const load = new Load([single, single, single])
@@ -180,6 +169,7 @@ test('a backup of five nodes has what lies on other nodes than the one that is a
   const check = await backUpUnderLoad(admins[4]!, load)
   await load.stop()
   const single = await startNode(home)
+  await single.json('backup', 'verify', 'out')
   await single.json('backup', 'restore', 'out')
   await check(single)
 })
