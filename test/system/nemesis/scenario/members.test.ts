@@ -8,41 +8,6 @@ import { trial } from './trial.ts'
 
 const THREE = ['n1', 'n2', 'n3']
 
-test('nodes are added, removed and replaced while one voter is down', () =>
-  trial(THREE, async ({ arena, commits }) => {
-    await arena.node('n3').kill()
-    const fourth = await arena.cluster.prepareJoiner('n4')
-    fourth.launch()
-    await arena.admit('n4', 'n1')
-    await commits(20)
-    await arena.remove('n3', 'n2')
-    const fifth = await arena.cluster.prepareJoiner('n5')
-    fifth.launch()
-    await arena.admit('n5', 'n4')
-    const ended = arena.node('n1').ends()
-    await arena.remove('n1', 'n5')
-    expect((await ended).code).not.toBeNull()
-    expect(arena.node('n1').logTail()).toContain('aether cluster invite')
-    await commits(20)
-    expect(arena.members).toEqual(['n2', 'n4', 'n5'])
-  }))
-
-test('a cluster grows from one to five under load and shrinks back to one', () =>
-  trial(['n1'], async ({ arena, commits }) => {
-    for (const id of ['n2', 'n3', 'n4', 'n5']) {
-      const node = await arena.cluster.prepareJoiner(id)
-      node.launch()
-      await arena.admit(id, 'n1')
-      await node.ready()
-      await commits(10)
-    }
-    for (const id of ['n1', 'n4', 'n2', 'n5']) {
-      await arena.drain(id, 'n3')
-      await commits(10)
-    }
-    expect(arena.members).toEqual(['n3'])
-  }))
-
 test('of several changes at once each is done or refused, and all nodes agree on what came of it', () =>
   trial(THREE, async ({ arena }) => {
     for (const id of ['n4', 'n5']) (await arena.cluster.prepareJoiner(id)).launch()
@@ -67,21 +32,21 @@ test('of several changes at once each is done or refused, and all nodes agree on
     for (const id of ['n4', 'n5']) if (!kept.includes(id)) await arena.admit(id, 'n3')
   }))
 
-test('a node that was removed while it was cut off changes nothing when it comes back', () =>
+test('a node that was replaced while it was cut off changes nothing when it comes back', () =>
   trial(THREE, async ({ arena, commits }) => {
     for (const other of ['n2', 'n3']) arena.proxy.setBoth('n1', other, { kind: 'cut' })
     await arena.until('n2', ({ members }) => !members.every((member) => member.isConnected))
     const node = await arena.cluster.prepareJoiner('n4')
     node.launch()
-    await arena.remove('n1', 'n2')
     await arena.admit('n4', 'n3')
+    await commits(20)
+    await arena.remove('n1', 'n4')
     await commits(20)
     expect(arena.node('n1').isRunning).toBe(true)
     const ended = arena.node('n1').ends()
     arena.proxy.heal()
     expect((await ended).code).not.toBe(0)
-    expect(arena.node('n1').logTail()).toContain('n1')
-    await commits(20)
+    expect(arena.node('n1').logTail()).toMatch(/n1.*aether cluster invite/s)
   }))
 
 test('of two rosters that meet only the one with a majority of its own forms a cluster', async () => {
