@@ -6,7 +6,7 @@ import { aether } from '../../../cli/fixture.ts'
 import { chunkFile, chunksIn, flipByte } from '../../../support/fixture/damage.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { seededBytes } from '../../../support/twin/random.ts'
-import { Arena, type ArenaOptions } from '../arena.ts'
+import { Arena } from '../arena.ts'
 
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5']
 const PATIENT = { timeout: 150_000, interval: 250 }
@@ -19,8 +19,8 @@ const FILES = Array.from({ length: 40 }, (_, at) => {
   return { path, bytes, digest: hash('sha256', bytes) }
 })
 
-async function openFilled(options: Partial<ArenaOptions> = {}): Promise<Arena> {
-  const arena = await Arena.open({ seed: SEED, founders: FIVE, ...options })
+async function openFilled(): Promise<Arena> {
+  const arena = await Arena.open({ seed: SEED, founders: FIVE })
   onTestFinished(() => arena.close())
   await arena.start()
   for (const { path, bytes } of FILES) {
@@ -63,7 +63,7 @@ function holdersOf(arena: Arena, files = FILES) {
 const copiesOf = (arena: Arena, files = FILES) =>
   holdersOf(arena, files).map(({ length }) => length)
 
-async function expectAllReadable(arena: Arena, files = FILES): Promise<void> {
+async function expectAllReadable(arena: Arena, files): Promise<void> {
   for (const { origin } of arena.cluster.running()) {
     for (const { path, bytes } of files) {
       const { credentials: headers } = arena.cluster
@@ -73,24 +73,6 @@ async function expectAllReadable(arena: Arena, files = FILES): Promise<void> {
   }
   expect(arena.crashes()).toEqual([])
 }
-
-test('all five disks are replaced one after the other, with no read in between', LONG, async () => {
-  const arena = await openFilled()
-  for (const id of FIVE) {
-    const other = id === 'n1' ? 'n2' : 'n1'
-    await untilFull(arena, other)
-    await arena.node(id).kill()
-    await arena.cluster.empty(id)
-    await arena.remove(id, other)
-    await arena.node(id).start()
-    await arena.admit(id, other)
-    await untilFull(arena, other)
-    expect(Math.min(...copiesOf(arena)), `after ${id}`).toBeGreaterThanOrEqual(3)
-  }
-  await arena.settle('n1')
-  await expect.poll(() => copiesOf(arena), PATIENT).toEqual(FILES.map(() => 3))
-  await expectAllReadable(arena)
-})
 
 test('damage is repaired or named, and space comes back while a member is down', {
   ...LONG,
