@@ -6,29 +6,34 @@ import { expect, onTestFinished, test } from 'vitest'
 import { concurrently } from '../../../src/base/concurrently.ts'
 import { stemOf } from '../../console/sample.ts'
 import { startCompany } from '../../node/access/fixture.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { missingMaven, run } from '../../system/clients/maven.ts'
 import { pomOf } from './poms.ts'
 
-const LIBRARIES = [
+const FEW_LIBRARIES = [
   'org.springframework.boot:spring-boot-starter-data-jpa:3.5.0',
-  'org.apache.poi:poi-ooxml:5.4.0',
   'io.grpc:grpc-services:1.68.1',
-  'org.apache.kafka:kafka_2.13:3.9.0',
   'io.dropwizard:dropwizard-core:4.0.10',
   'org.apache.maven:maven-core:3.9.9',
+  'org.apache.hadoop:hadoop-common:3.4.1',
+]
+
+const LIBRARIES = rounds(FEW_LIBRARIES, [
+  ...FEW_LIBRARIES,
+  'org.apache.poi:poi-ooxml:5.4.0',
+  'org.apache.kafka:kafka_2.13:3.9.0',
   'com.squareup.okhttp3:mockwebserver:4.12.0',
   'org.apache.httpcomponents.client5:httpclient5:5.4.1',
   'org.apache.calcite:calcite-core:1.38.0',
-  'org.apache.hadoop:hadoop-common:3.4.1',
-]
+])
 
 /** Kept from run to run. */
 const LOCAL_REPOSITORY = join(tmpdir(), 'aether-test-maven-trees')
 
 test.skipIf(missingMaven() !== undefined)(
-  'ten libraries have the tree that Maven prints for their POMs',
+  'published libraries have the tree that Maven prints for their POMs',
   { timeout: 20 * 60_000 },
   async () => {
     const expected = await treesOfMaven()
