@@ -88,16 +88,15 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)(
     afterAll(() => node.run('stop'))
 
     /** Applies the blueprint `name`, whose only slice serves `/<name>/`. */
-    function release(name, coordinates, { service, health, settings = '' }) {
+    function release(name, coordinates, { service, health }) {
       const slice = coordinates.split(':')[1]
       return node.apply(
         name,
         `environment = "${name.endsWith('-staging') ? 'staging' : 'default'}"
-      requires = ["http-routing"${service ? `, "${service}"` : ''}]
+      requires = ["http-routing", "${service}"]
       [slices."${coordinates}"]
       health = "${health}"
       start_timeout = "10m"
-      ${settings}
       [routing]
       "/${name}/*" = "${slice}"`,
       )
@@ -161,7 +160,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)(
       await expectNoCrashAndDelete('visits', 'visits-staging')
     })
 
-    test('the OpenTelemetry agent from the repository exports the traces of Spring Boot', async () => {
+    test('Spring Boot runs with one command, and an agent from the repository exports its traces', async () => {
       const exported = []
       const collector = createServer(async (request, response) => {
         exported.push(`${request.url} ${await text(request)}`)
@@ -175,15 +174,15 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)(
       await node.ok(`resolve ${AGENT} --repository releases -o`, agent)
       chmodSync(agent, 0o644)
 
-      await deploy(await springBootJar(), 'greeting')
-      const settings = `[slices."com.example:greeting:1.0".env]
-      JAVA_TOOL_OPTIONS = "-javaagent:${agent}"
-      OTEL_SERVICE_NAME = "greeting"
-      OTEL_EXPORTER_OTLP_ENDPOINT = "http://127.0.0.1:${collector.address().port}"`
-      await release('greeting', 'com.example:greeting:1.0', {
-        health: '/actuator/health',
-        settings,
-      })
+      const env = [
+        `JAVA_TOOL_OPTIONS=-javaagent:${agent}`,
+        'OTEL_SERVICE_NAME=greeting',
+        `OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:${collector.address().port}`,
+      ].flatMap((variable) => ['--env', variable])
+      const { stdout } = await node.ok('run --start-timeout 10m', await springBootJar(), ...env)
+      const [address] = /http:\S+\/greeting\//.exec(stdout)
+      expect(await (await fetch(address)).text()).toBe('hello from 1.0')
+      expect((await node.ok('logs greeting')).stdout).toContain('Started Greeting')
       expect(await node.get('/greeting/slow')).toBe('at last')
       const hasTrace = () => exported.some((it) => /^\/v1\/traces .*GET \/slow/s.test(it))
       await expect.poll(hasTrace, SLOWLY).toBe(true)
