@@ -9,6 +9,7 @@ import { missingMaven } from '../../system/clients/maven.ts'
 import { TeamNode } from '../team-node.ts'
 
 const HERE = import.meta.dirname
+const TSC = join(HERE, '../../../node_modules/typescript/bin/tsc')
 const SLICES = ['place-order', 'get-order-status', 'inventory']
 
 const ROUTED = `[blueprint]
@@ -55,7 +56,7 @@ const DEPLOY = {
   },
 
   async TypeScript(node) {
-    const tsc = spawnSync('tsc', ['-p', HERE], { encoding: 'utf8' })
+    const tsc = spawnSync(process.execPath, [TSC, '-p', HERE], { encoding: 'utf8' })
     expect(tsc).toMatchObject({ status: 0, stdout: '' })
     const source = `export { slice } from ${JSON.stringify(join(HERE, 'order-system.ts'))}`
     for (const name of SLICES) await node.deploy(`org.example:${name}:1.0.0`, source)
