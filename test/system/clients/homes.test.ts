@@ -8,8 +8,10 @@ import { aether } from '../../cli/fixture.ts'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
+import { newClassCache } from './class-cache.ts'
 import { JVM_OPTS } from './gradle.ts'
 import {
   type Company,
@@ -60,8 +62,10 @@ class Laptop {
   readonly home = temporaryDirectory()
   readonly app = join(this.home, 'app')
   readonly #bin = join(this.home, 'bin')
+  readonly #mavenOptions: string
 
-  constructor() {
+  constructor(mavenOptions = '') {
+    this.#mavenOptions = mavenOptions
     for (const directory of [this.app, this.#bin]) mkdirSync(directory)
     const java = findOnPath('java', process.env)
     const tools = 'sh bash dirname basename uname ls expr tr sed cat xargs grep which readlink awk'
@@ -79,6 +83,7 @@ class Laptop {
       PATH: [join(this.home, 'maven/bin'), this.#bin].join(delimiter),
       AETHER_SERVER: admin.url,
       JAVA_TOOL_OPTIONS: `${JVM_OPTS} -Duser.home=${this.home} -Djdk.net.hosts.file=${HOSTS}`,
+      MAVEN_OPTS: this.#mavenOptions,
       GRADLE_USER_HOME: join(this.home, '.gradle'),
     }
   }
@@ -121,6 +126,7 @@ class Laptop {
 }
 
 describe.skipIf(isSkipped).each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
+  const mavenOptions = newClassCache()
   let installation: string
 
   beforeAll(async () => {
@@ -130,15 +136,19 @@ describe.skipIf(isSkipped).each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
   }, 600_000)
 
   function laptopWithMaven(): Laptop {
-    const laptop = new Laptop()
-    cpSync(installation, join(laptop.home, 'maven'), { recursive: true })
+    const laptop = new Laptop(mavenOptions)
+    const own = (name: string) => join(laptop.home, 'maven', name)
+    for (const name of ['bin', 'conf'])
+      cpSync(join(installation, name), own(name), { recursive: true })
+    // The cached classes are valid only for the same jars.
+    for (const name of ['boot', 'lib']) symlinkSync(join(installation, name), own(name))
     return laptop
   }
 
   /** Maven 4 has another tool for encryption, but still reads what Maven 3 has encrypted. */
   function encrypterFor(laptop: Laptop): Company['encrypt'] {
     const encrypt = async (option: string, password: string) => {
-      const output = await laptop.succeed(maven3, option, password)
+      const output = await laptop.succeed('sh', '-c', `MAVEN_OPTS= ${maven3} ${option} ${password}`)
       return /^\{.*\}$/m.exec(output)[0]
     }
     let hasMaster = false
@@ -199,13 +209,19 @@ describe.skipIf(isSkipped).each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
   })
 })
 
-const GRADLES = ['gradle', 'gradle-current']
+const TITLES = Object.keys(GRADLE_HOMES)
+
+/** One home shows that the check of the oldest Gradle both fails and succeeds. */
+const GRADLES = [
+  ['gradle', rounds(['an init script with the old password'], TITLES)],
+  ['gradle-current', TITLES],
+]
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 
-describe.each(GRADLES)('%s', (name) => {
+describe.each(GRADLES)('%s', (name, titles) => {
   const program = findOnPath(name, process.env)
 
-  test.skipIf(program === undefined && !isRequired).each(Object.keys(GRADLE_HOMES))(
+  test.skipIf(program === undefined && !isRequired).each(titles)(
     'builds with %s',
     async (title) => {
       count += 1
