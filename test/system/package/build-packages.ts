@@ -23,21 +23,34 @@ import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 /** The end of a module's file name, which changes with its content. */
 const CONTENT_HASH = /-([A-Z0-9]{8})\.js\b/g
 
+const TREE = { recursive: true, verbatimSymlinks: true }
+
 const [state, format, nextVersion] = process.argv.slice(2) as [string, PackageFormat, string]
+const platform = `linux-${process.arch}`
 
 if (!existsSync(join(state, format))) {
   if (!existsSync(state)) rmSync(dirname(state), { recursive: true })
   const directory = join(state, `${format}.part`)
-  mkdirSync(directory, { recursive: true })
-  await withOfflinePrograms([`linux-${process.arch}`], async (home, platform) => {
-    buildLinuxPackage({ home, platform, format, directory, isQuick: true })
-    turnIntoNextVersion(home)
-    await replaceRepository(join(home, 'lib/infra'))
-    buildLinuxPackage({ home, platform, format, directory, isQuick: true })
-    if (format === 'deb')
-      buildReleased(PREVIOUS_RELEASE, home, platform, join(directory, 'released'))
-  })
+  const home = join(directory, 'home')
+  rmSync(directory, { recursive: true, force: true })
+  cpSync(await assembledProgram(), home, TREE)
+  buildLinuxPackage({ home, platform, format, directory, isQuick: true })
+  turnIntoNextVersion(home)
+  await replaceRepository(join(home, 'lib/infra'))
+  buildLinuxPackage({ home, platform, format, directory, isQuick: true })
+  if (format === 'deb') buildReleased(PREVIOUS_RELEASE, home, join(directory, 'released'))
+  rmSync(home, { recursive: true })
   renameSync(directory, join(state, format))
+}
+
+/** Resolves with the directory of the program and its Node, which both formats pack. */
+async function assembledProgram(): Promise<string> {
+  const program = join(state, 'program')
+  if (!existsSync(program)) {
+    await withOfflinePrograms([platform], (home) => cpSync(home, `${program}.part`, TREE))
+    renameSync(`${program}.part`, program)
+  }
+  return program
 }
 
 /** Renames the modules as a new release would, so that an upgrade deletes the old files. */
@@ -64,7 +77,7 @@ async function replaceRepository(infra: string): Promise<void> {
 }
 
 /** Packs the released program, units and installation script, with this checkout's Node. */
-function buildReleased(version: string, home: string, platform: string, directory: string): void {
+function buildReleased(version: string, home: string, directory: string): void {
   for (const folder of ['deploy', 'dist', 'lib']) rmSync(join(home, folder), { recursive: true })
   cpSync(builtProgram(version), home, {
     recursive: true,

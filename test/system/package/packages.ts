@@ -1,6 +1,6 @@
 /** The Linux packages of this checkout. They are built once for each state of the source. */
 import { hash } from 'node:crypto'
-import { globSync, mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT, VERSION } from '../../../scripts/packages.ts'
 import { PREVIOUS_RELEASE } from '../../support/fixture/released.ts'
@@ -20,15 +20,14 @@ export const NEXT_VERSION = VERSION.replace(/\d+$/, (patch) => `${Number(patch) 
 
 type PackageName = 'deb' | 'nextDeb' | 'rpm' | 'nextRpm'
 
+let digest: string | undefined
+
 /** Resolves with the path of a package for this machine's CPU. */
 export async function testPackage(name: PackageName): Promise<string> {
-  const directory = join(CACHE, sourceDigest())
+  digest ??= sourceDigest()
+  const directory = join(CACHE, digest)
   const format = /deb$/i.test(name) ? 'deb' : 'rpm'
-  mkdirSync(CACHE, { recursive: true })
-  const build = [process.execPath, join(import.meta.dirname, 'build-packages.ts')]
-  const args = [`${CACHE}.lock`, ...build, directory, format, NEXT_VERSION]
-  const { code, output } = await run('flock', args, { cwd: ROOT })
-  if (code !== 0) throw new Error(`the packages cannot be built:\n${output}`)
+  if (!existsSync(join(directory, format))) await build(directory, format)
   const version = name.startsWith('next') ? NEXT_VERSION : VERSION
   return globSync(join(directory, format, `aether?${version}[_-]*`))[0]!
 }
@@ -38,6 +37,14 @@ export async function releasedDeb(): Promise<string> {
   return globSync(
     join(dirname(await testPackage('deb')), `released/aether?${PREVIOUS_RELEASE}[_-]*`),
   )[0]!
+}
+
+async function build(directory: string, format: string): Promise<void> {
+  mkdirSync(CACHE, { recursive: true })
+  const script = [process.execPath, join(import.meta.dirname, 'build-packages.ts')]
+  const args = [`${CACHE}.lock`, ...script, directory, format, NEXT_VERSION]
+  const { code, output } = await run('flock', args, { cwd: ROOT })
+  if (code !== 0) throw new Error(`the packages cannot be built:\n${output}`)
 }
 
 function sourceDigest(): string {
