@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
-import { gradle, JVM_OPTS } from './gradle.ts'
+import { JVM_OPTS, useGradleDaemon } from './gradle.ts'
 import {
   dependency,
   GROUP,
@@ -25,7 +25,8 @@ const lacks = (program: string) => !isRequired && !isInstalled('which', program)
 
 type Client = {
   readonly version: string
-  readonly files: (url: string) => Record<string, string>
+  /** Creates the project that deploys to this URL, and returns its directory. */
+  readonly project: (url: string) => string | Promise<string>
   /** Builds and deploys the modules. */
   readonly deploy: (project: string, modules: readonly string[]) => Promise<Run>
   /** The request at which the deploy of a module breaks off. */
@@ -57,7 +58,7 @@ async function expectRepeatable(client: Client): Promise<void> {
       : undefined,
   )
   onTestFinished(() => void proxy.close())
-  const project = maven.project(client.files(`${url}/repository/releases`))
+  const project = await client.project(`${url}/repository/releases`)
   const jars = new Map<string, Buffer>()
 
   async function rebuild(build: string, modules: readonly string[], brokenModule?: string) {
@@ -111,15 +112,15 @@ describe.skipIf(isSkipped)('Maven', () => {
       const version = `1-maven-${release}`
       await expectRepeatable({
         version,
-        files(target) {
+        project(target) {
           const url = new URL(target).origin
           const pom = (artifactId, more) => maven.pom({ artifactId, version, url, ...more })
           const modules = MODULES.map((module) => `<module>${module}</module>`).join('')
-          return {
+          return maven.project({
             'pom.xml': pom('root', { packaging: 'pom', body: `<modules>${modules}</modules>` }),
             'api/pom.xml': pom('api'),
             'core/pom.xml': pom('core', { body: dependency('api', version) }),
-          }
+          })
         },
         deploy: (project, modules) =>
           installed.mvn(project, ['deploy', '-pl', modules.join()], repository),
@@ -133,6 +134,8 @@ describe.skipIf(isSkipped)('Maven', () => {
 
 // Debian's Gradle 4.4 cannot publish over HTTP with `maven-publish`.
 describe.skipIf(lacks('gradle-current'))('Gradle', () => {
+  const gradle = useGradleDaemon()
+
   test(
     'repeats an interrupted deploy',
     async () => {
@@ -140,9 +143,10 @@ describe.skipIf(lacks('gradle-current'))('Gradle', () => {
       const home = temporaryDirectory()
       await expectRepeatable({
         version,
-        files: (url) => ({
-          'settings.gradle': "include 'api', 'core'",
-          'build.gradle': `subprojects {
+        project: (url) =>
+          maven.project({
+            'settings.gradle': "include 'api', 'core'",
+            'build.gradle': `subprojects {
               apply plugin: 'java-library'
               apply plugin: 'maven-publish'
               group = '${GROUP}'
@@ -153,9 +157,9 @@ describe.skipIf(lacks('gradle-current'))('Gradle', () => {
                 repositories { maven { url = '${url}' } }
               }
             }`,
-        }),
-        deploy: (project, modules) =>
-          gradle(project, modules.length > 1 ? 'publish' : ':core:publish', home, 'gradle-current'),
+          }),
+        deploy: (cwd, modules) =>
+          run(gradle, ['-g', home, modules.length > 1 ? 'publish' : ':core:publish'], { cwd }),
         built: (module) => `build/libs/${module}-${version}.jar`,
         sendsMetadata: true,
       })
@@ -166,12 +170,16 @@ describe.skipIf(lacks('gradle-current'))('Gradle', () => {
 
 describe.skipIf(lacks('sbt'))('sbt', () => {
   /** What sbt has fetched of itself from its own upstream; kept from run to run. */
-  const HOME = join(tmpdir(), 'aether-test-sbt-deploys')
+  const HOME = join(tmpdir(), 'aether-test-sbt')
   const env = {
     HOME,
     XDG_CACHE_HOME: `${HOME}/.cache`,
     SBT_OPTS: `${JVM_OPTS} -Xmx768m -Duser.home=${HOME}`,
   }
+  const cwd = maven.project({ 'project/build.properties': 'sbt.version=1.12.6' })
+  /** The first command starts sbt's background server, which runs all others. */
+  const sbt = (command: string) => run('sbt', ['--jvm-client', command], { cwd, env })
+  afterAll(() => sbt('shutdown'))
 
   test.each(['Maven', 'Ivy'])(
     "repeats an interrupted deploy in %s's layout",
@@ -184,18 +192,20 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
           : `("aether" at "${url}")`
       await expectRepeatable({
         version,
-        files: (url) => ({
-          'project/build.properties': 'sbt.version=1.12.6',
-          'build.sbt': `val common = Seq(
+        async project(url) {
+          const build = `val common = Seq(
               organization := "${GROUP}", version := "${version}",
               autoScalaLibrary := false, crossPaths := false, publishMavenStyle := ${!isIvy},
-              Compile / packageDoc / publishArtifact := false,
+              Compile / packageDoc / publishArtifact := false, traceLevel := Int.MaxValue,
               publishConfiguration := publishConfiguration.value.withOverwrite(true),
               publishTo := Some(${resolver(url)}.withAllowInsecureProtocol(true)))
             lazy val api = project.settings(common)
-            lazy val core = project.settings(common).dependsOn(api)`,
-        }),
-        deploy: (cwd) => run('sbt', ['-batch', 'api/publish', 'core/publish'], { cwd, env }),
+            lazy val core = project.settings(common).dependsOn(api)`
+          writeFileSync(join(cwd, 'build.sbt'), build)
+          expect(await sbt('reload')).toMatchObject({ code: 0 })
+          return cwd
+        },
+        deploy: () => sbt('api/publish; core/publish'),
         breaksAt: (module) => (isIvy ? `/${module}.jar.md5` : `/${module}-${version}.jar.md5`),
         built: (module) => `target/${module}-${version}.jar`,
         stored: isIvy ? (module) => `${GROUP}/${module}/${version}/jars/${module}.jar` : undefined,
