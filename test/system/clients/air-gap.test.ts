@@ -5,6 +5,7 @@ import { gradleScript } from '../../../src/mirror/gradle-script.ts'
 import { Side } from '../../cli/commands/mirror/sides.ts'
 import { MAVEN_OPTS } from '../../support/fixture/jvm.ts'
 import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { Machine, missingForMachines } from '../hosts/network.ts'
@@ -23,10 +24,13 @@ if (missing !== undefined) console.log(`skipped the air gap: ${missing}`)
 
 const JVM_OPTIONS = { GRADLE_OPTS, MAVEN_OPTS }
 
+/** How many changes are made between two transfers. */
+const BATCH_SIZE = rounds(3, 1)
+
 test.skipIf(missing !== undefined).each([
   ['Maven', MAVEN_PROJECT],
   ['Gradle', GRADLE_PROJECT],
-])('one transfer fixes each change to a %s project inside the air gap', async (_, project) => {
+])('one transfer fixes the changes to a %s project inside the air gap', async (_, project) => {
   const outside = await recordOutside(project)
   const inside = await startInside(project)
   await inside.mirror('trust', (await outside.json('mirror', 'key')).publicKey)
@@ -35,9 +39,11 @@ test.skipIf(missing !== undefined).each([
   expect(await inside.build()).toMatchObject({ code: 0 })
   const list = join(temporaryDirectory(), 'wanted.txt')
 
-  for (const change of Object.keys(project.changes)) {
-    applyChange(project, change, inside.directory)
-    expect((await inside.build()).code, change).toBe(1)
+  const changes = Object.keys(project.changes)
+  while (changes.length > 0) {
+    const batch = changes.splice(0, BATCH_SIZE)
+    for (const change of batch) applyChange(project, change, inside.directory)
+    expect((await inside.build()).code, `${batch}`).toBe(1)
     writeFileSync(list, await inside.mirror('wanted', '.'))
     // The list foresees versions that no build here requests. This upstream lacks them, so the
     // command exits with 1 after it has recorded the rest.
@@ -47,7 +53,7 @@ test.skipIf(missing !== undefined).each([
     await inside.mirror('import', ...parts)
     allParts.push(...parts)
     const { code, stdout, stderr } = await inside.build()
-    expect(code, `${change}\n${stdout}${stderr}`).toBe(0)
+    expect(code, `${batch}\n${stdout}${stderr}`).toBe(0)
   }
   expect(JSON.parse(await inside.mirror('wanted', '--json')).wanted).toEqual([])
 
