@@ -1,8 +1,8 @@
 /** Pairs of published releases, and japicmp, which Maven fetches once. */
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 
 /** They were chosen before any was compared. */
@@ -31,8 +31,12 @@ export async function fetchJars(names: readonly string[]): Promise<string[]> {
   const missing = names.filter((name) => !existsSync(pathOf(name)))
   if (missing.length > 0) {
     mkdirSync(DOWNLOADS, { recursive: true })
-    writeFileSync(join(DOWNLOADS, 'pom.xml'), pomFor(missing))
-    await promisify(execFile)('mvn', ['-q', '-B', COPY, '-DoutputDirectory=.'], { cwd: DOWNLOADS })
+    // Another test file may be fetching at the same time.
+    const cwd = mkdtempSync(join(DOWNLOADS, 'fetching-'))
+    writeFileSync(join(cwd, 'pom.xml'), pomFor(missing))
+    await promisify(execFile)('mvn', ['-q', '-B', COPY, '-DoutputDirectory=.'], { cwd })
+    for (const path of missing.map(pathOf)) renameSync(join(cwd, basename(path)), path)
+    rmSync(cwd, { recursive: true })
   }
   return names.map(pathOf)
 }
