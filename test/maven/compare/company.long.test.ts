@@ -2,6 +2,8 @@ import { globSync, readFileSync } from 'node:fs'
 import { basename, delimiter, join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readEmbeddedPom } from '../../../src/maven/compare/archive.ts'
+import { SHORT_LIVED } from '../../support/fixture/jvm.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { run } from '../../system/clients/maven.ts'
 import { indexed, openTestNode } from '../advisories/osv/fixture.ts'
@@ -29,21 +31,25 @@ const UPGRADES = [
   ],
 ]
 
-/** Each was chosen before it was compared. */
-const PATCHES = [
+const FEW_PATCHES = [
   ['org.slf4j:slf4j-api', '1.7.35', '1.7.36'],
-  ['ch.qos.logback:logback-classic', '1.2.11', '1.2.12'],
-  ['org.springframework:spring-core', '5.3.27', '5.3.31'],
-  ['org.springframework:spring-context', '5.3.30', '5.3.31'],
   ['com.fasterxml.jackson.core:jackson-core', '2.18.1', '2.18.2'],
   ['com.google.guava:guava', '33.3.0-jre', '33.3.1-jre'],
   ['org.apache.logging.log4j:log4j-api', '2.17.0', '2.17.1'],
-  ['org.jetbrains.kotlin:kotlin-stdlib', '2.0.20', '2.0.21'],
   ['org.jetbrains.kotlinx:kotlinx-coroutines-core-jvm', '1.8.0', '1.8.1'],
+]
+
+/** Each was chosen before it was compared. */
+const PATCHES = rounds(FEW_PATCHES, [
+  ...FEW_PATCHES,
+  ['ch.qos.logback:logback-classic', '1.2.11', '1.2.12'],
+  ['org.springframework:spring-core', '5.3.27', '5.3.31'],
+  ['org.springframework:spring-context', '5.3.30', '5.3.31'],
+  ['org.jetbrains.kotlin:kotlin-stdlib', '2.0.20', '2.0.21'],
   ['com.squareup.okhttp3:okhttp', '4.9.2', '4.9.3'],
   ['com.google.code.gson:gson', '2.10', '2.10.1'],
   ['commons-io:commons-io', '2.16.0', '2.16.1'],
-]
+])
 
 /** Two of them do break declarations: public classes of a shaded copy, and some `@PublishedApi`. */
 const ACCEPTED = {
@@ -109,7 +115,7 @@ afterAll(() => Promise.all([node?.close(), upstream?.close()]))
 
 function start(name: string, classPath: readonly string[]) {
   const all = ['target/classes', ...classPath].join(delimiter)
-  const args = ['-XX:TieredStopAtLevel=1', '-cp', all, `com.acme.${name}.Main`]
+  const args = [...SHORT_LIVED, '-cp', all, `com.acme.${name}.Main`]
   return run('java', args, { cwd: join(company.released, name) })
 }
 
