@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
+import { rounds } from '../../support/fixture/seed.ts'
 import { type BalancedRequest, missingForBed, PUBLIC_URL, TestBed, until } from '../hosts/bed.ts'
 import { Builds, type HeldBuild } from '../hosts/builds.ts'
 import { NODE_FAILURES, type NodeFailure, TWO_ZONES, ZONE_LOSS } from '../hosts/node-failures.ts'
@@ -13,6 +14,13 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 
 const [MAVEN_3_8, MAVEN_3_9, MAVEN_3_10] = MAVEN_VERSIONS
 const GRADLE = 'gradle-current'
+const lacksGradle = !isRequired && !isInstalled('which', GRADLE)
+
+/** Maven 3.8 retries the fewest errors. Later versions share another transport. */
+function mavensFor({ isAbrupt }: NodeFailure): string[] {
+  const oneOfEachTransport = [MAVEN_3_8, MAVEN_3_10]
+  return rounds(isAbrupt ? oneOfEachTransport : [MAVEN_3_8], [MAVEN_3_8, MAVEN_3_9, MAVEN_3_10])
+}
 
 /** By chance, a build may send no request to the failed node before its health check fails. */
 const ATTEMPTS_MAX = 5
@@ -26,29 +34,21 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   /** The node to which HAProxy sends the client's builds while all nodes are up. */
   let home: string
   let probeCount = 0
-  const programs = new Map<string, string>()
 
   describe('on three nodes', () => {
     useBed()
 
     // Maven 3.8 retries the fewest errors, and this failure leaves the balancer without any signal.
     test('with Maven 3.8 when a machine vanishes', { tags: ['ci'] }, async () => {
-      const start = () => startMaven(MAVEN_3_8)
-      await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], home, [
-        'Maven/3.8',
-      ])
+      await expectSuccess([MAVEN_3_8], NODE_FAILURES['loses its link without a reset'], home)
     })
 
-    test.for(Object.keys(NODE_FAILURES))(
-      'with Maven 3.8, 3.9 and 3.10, and Gradle when a node %s',
+    test.for(Object.keys(NODE_FAILURES).filter((name) => name !== 'is drained'))(
+      'with Maven and Gradle when a node %s',
       async (name, { skip }) => {
-        skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
-        await expectSuccess(startAll, NODE_FAILURES[name], home, [
-          'Maven/3.8',
-          'Maven/3.9',
-          'Maven/3.10',
-          'Gradle',
-        ])
+        skip(lacksGradle, `${GRADLE} is not installed`)
+        const failure = NODE_FAILURES[name]
+        await expectSuccess([GRADLE, ...mavensFor(failure)], failure, home)
       },
     )
 
@@ -56,30 +56,38 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       const url = `${PUBLIC_URL}/repository/releases/org/stall/1/stall-1.zip`
       await until(async () => (await upload(url)).stderr || undefined)
       const download = () => bed.curl(['-u', `:${bed.token}`, url])
-      const failure = NODE_FAILURES['stalls together with all others']
-      expect(await errorsDuring(failure, download)).toEqual([])
+      onTestFailed(() => console.log(bed.complaints()))
+      await untilRecovered()
+      const stall = NODE_FAILURES['stalls together with all others'].begin(
+        bed,
+        home,
+        async () => {},
+      )
+      expect(await errorsDuring(stall, download)).toEqual([])
     })
 
-    test('with every upload of curl when a node is drained', async () => {
+    test('with Maven, Gradle and every upload of curl when a node is drained', async ({ skip }) => {
+      skip(lacksGradle, `${GRADLE} is not installed`)
       const send = (at) =>
         upload(`${PUBLIC_URL}/repository/releases/org/drain/${at}/drain-${at}.zip`)
-      expect(await errorsDuring(NODE_FAILURES['is drained'], send)).toEqual([])
+      const drain = NODE_FAILURES['is drained']
+      const begin = async (...args) =>
+        expect.soft(await errorsDuring(drain.begin(...args), send)).toEqual([])
+      await expectSuccess([GRADLE, ...mavensFor(drain)], { ...drain, begin }, home)
     })
   })
 
   describe('on five nodes in two zones', () => {
     useBed(TWO_ZONES)
 
-    test('with Maven 3.8, 3.9 and 3.10, and Gradle when the smaller zone is lost', async ({
-      skip,
-    }) => {
-      skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
+    test('with Maven and Gradle when the smaller zone is lost', async ({ skip }) => {
+      skip(lacksGradle, `${GRADLE} is not installed`)
       await bed.untilFullStrength()
       expect(JSON.parse(await bed.aether('cluster', 'status', '--json')).zones).toEqual([
         { name: 'east', isNeededForQuorum: true, dependentPartitions: 1_024 },
         { name: 'west', isNeededForQuorum: false, dependentPartitions: 0 },
       ])
-      await expectSuccess(startAll, ZONE_LOSS, 'west', [])
+      await expectSuccess([GRADLE, ...mavensFor(ZONE_LOSS)], ZONE_LOSS, 'west')
     })
   })
 
@@ -106,54 +114,39 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   }
 
   /** Sends requests that are never repeated, for as long as the failure takes. */
-  async function errorsDuring(failure: NodeFailure, send) {
-    onTestFailed(() => console.log(bed.complaints()))
-    await untilRecovered()
-    const ended = failure.begin(bed, home, async () => {}).then(() => true)
+  async function errorsDuring(failing: Promise<void>, send) {
+    const ended = failing.then(() => true)
     const requests = []
     do requests.push(send(requests.length))
     while (!(await Promise.race([ended, sleep(REQUEST_PAUSE_MS, false)])))
     const runs = await Promise.all(requests)
-    await failure.end?.(bed, home)
     return runs.filter(({ code }) => code !== 0)
   }
 
-  async function startAll(): Promise<HeldBuild[]> {
-    const held = await Promise.all([
-      builds.downloadAndDeployWithGradle(GRADLE),
-      startMaven(MAVEN_3_10),
-      startMaven(MAVEN_3_9),
-      startMaven(MAVEN_3_8),
-    ])
-    return held.flat()
-  }
-
-  async function startMaven(version: string): Promise<HeldBuild[]> {
-    const program = programs.get(version) ?? (await installMaven(version))
-    programs.set(version, program)
+  /** Starts a download and a deploy with a client, which is `GRADLE` or a version of Maven. */
+  async function start(client: string): Promise<HeldBuild[]> {
+    if (client === GRADLE) return [await builds.downloadAndDeployWithGradle(GRADLE)]
+    const program = await installMaven(client)
     return Promise.all([builds.downloadWithMaven(program), builds.deployWithMaven(program)])
   }
 
-  /** Repeats an abrupt failure until it has affected a download and a deploy of every agent. */
-  async function expectSuccess(
-    start: () => Promise<HeldBuild[]>,
-    failure: NodeFailure,
-    victim: string,
-    agents: string[],
-  ) {
+  /** Repeats an abrupt failure for each client until it has affected a download and a deploy. */
+  async function expectSuccess(clients: string[], failure: NodeFailure, victim: string) {
     onTestFailed(() => console.log(bed.complaints()))
-    let unaffected = (failure.isAbrupt ? agents : []).flatMap((agent) => [
-      { agent, kind: 'download' },
-      { agent, kind: 'deploy' },
+    let unaffected = clients.flatMap((client) => [
+      { client, kind: 'download' },
+      { client, kind: 'deploy' },
     ])
-    let attempts = 0
-    do {
-      const affected = await expectBuildsToSurvive(await start(), failure, victim)
+    for (let attempts = 0; unaffected.length > 0 && attempts < ATTEMPTS_MAX; attempts++) {
+      const remaining = [...new Set(unaffected.map(({ client }) => client))]
+      const held = (await Promise.all(remaining.map(start))).flat()
+      const affected = await expectBuildsToSurvive(held, failure, victim)
+      if (!failure.isAbrupt) return
       unaffected = unaffected.filter(
-        ({ agent, kind }) =>
-          !affected.some((it) => it.agent.includes(agent) && kindOf(it) === kind),
+        ({ client, kind }) =>
+          !affected.some((it) => it.agent.includes(agentOf(client)) && kindOf(it) === kind),
       )
-    } while (unaffected.length > 0 && ++attempts < ATTEMPTS_MAX)
+    }
     expect(unaffected).toEqual([])
   }
 
@@ -209,6 +202,10 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     expect(output).toContain(expected.digest('hex'))
   }
 })
+
+function agentOf(client: string): string {
+  return client === GRADLE ? 'Gradle' : `Maven/${client.split('.', 2).join('.')}`
+}
 
 function kindOf({ path }: BalancedRequest): string {
   return path.includes('/bom') ? 'download' : 'deploy'
