@@ -9,6 +9,7 @@ import {
   inPieces,
   readAll,
 } from '../../support/conformance/blob-store.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
 const MIB = 1_024 * 1_024
@@ -16,7 +17,8 @@ const MIB = 1_024 * 1_024
 const SWEEP = { interval: 20, timeout: 120_000 }
 const CACHE = '/data/chunk-cache'
 
-for (const server of SERVERS) {
+// `nodes.long.test.ts` keeps its chunks in the other server.
+for (const server of rounds(SERVERS.slice(0, 1), SERVERS)) {
   describe(`chunks in ${server}`, () => testsWith(server))
 }
 
