@@ -56,9 +56,11 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)("Kafka's tools", ()
   }, 600_000)
 
   async function tool(line: string, ...properties: string[]) {
-    const tools = new KafkaTools(classPath, aether.site.directory, [aether.access()], {
-      properties,
-    })
+    const { directory } = aether.site
+    // The first tool archives its classes for the others.
+    const archive = `-XX:SharedArchiveFile=${join(directory, 'tools.jsa')}`
+    const jvmFlags = [...SHORT_LIVED, archive, '-XX:+AutoCreateSharedArchive', '-Xlog:disable']
+    const tools = new KafkaTools(classPath, directory, [aether.access()], { properties, jvmFlags })
     return (await tools.run(line)).output
   }
 
