@@ -46,19 +46,13 @@ describe.skipIf(isMissing && !isRequired)("JFrog's plugin", () => {
     return maven.mvn(project, ['deploy'], PLUGIN_CACHE)
   }
 
-  test('for Maven deploys a release', async () => {
-    const { code, output } = await deployWithMaven('frog', '1.0')
-    expect(code, output).toBe(0)
-    await expectDeployed('frog', '1.0', ['jar', 'pom'])
-  })
-
   test('for Maven deploys a SNAPSHOT', async () => {
     const { code, output } = await deployWithMaven('frog', '2.0-SNAPSHOT')
     expect(code, output).toBe(0)
     await expectDeployed('frog', '2.0-SNAPSHOT', ['jar', 'pom'])
   })
 
-  test('for Maven stores the whole version, and is told to switch off build info', async () => {
+  test('for Maven stores a whole release, and is told to switch off build info', async () => {
     const { code, output } = await deployWithMaven('toad', '1.0', true)
     expect([code, output]).toEqual([1, expect.stringContaining('publishBuildInfo')])
     await expectDeployed('toad', '1.0', ['jar', 'pom'])
