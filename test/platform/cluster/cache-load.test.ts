@@ -1,88 +1,138 @@
 /** Caches on three nodes under the load of `redis-benchmark`, while each node is killed once. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Queue, Worker } from 'bullmq'
+import { Redis } from 'ioredis'
+import { beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { RawClient } from '../../cache/redis/place.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { isInstalled } from '../../system/clients/maven.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 
-const isPossible = isInstalled('redis-benchmark', '--version')
+const MANUAL = readFileSync(join(import.meta.dirname, '../../../docs/platform/caching.md'), 'utf8')
+
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
+const hasLoad = isRequired || isInstalled('redis-benchmark', '--version')
 
-describe.skipIf(!isPossible && !isRequired)('caches on three nodes', () => {
-  let site: Site
-  const loads: ChildProcess[] = []
+const site = sharedSite()
+
+beforeAll(async () => {
+  // With the usual settings, a job that was added in the last moment may be lost.
+  const [settings] = /\[caches\.1\][^`]+/.exec(MANUAL.slice(MANUAL.indexOf('## Persistent caches')))
+  expect(await site.run(['infra', 'install', 'caching'])).toMatchObject({ exitCode: 0 })
+  const applied = await site.apply('cached', `requires = ["caching"]\n[slices]\n${settings}`)
+  expect(applied).toMatchObject({ exitCode: 0 })
+  const client = new Redis(connectionTo('n1')).on('error', () => {})
+  await until(async () => (await client.info('memory').catch(String)).includes('noeviction'))
+  client.disconnect()
+})
+
+function connectionTo(id: string) {
+  const port = site.arena.node(id).httpPort + 10_000
+  const password = site.arena.cluster.credentials['Authorization'].replace('Bearer ', '')
+  const login = { username: 'cached', password }
+  return { host: '127.0.0.1', port, ...login, db: 1, maxRetriesPerRequest: null }
+}
+
+/** Runs the benchmark until the test ends: in bursts, or in the search up to its first error. */
+function load(id: string): void {
+  const { port, username, password } = connectionTo(id)
+  const args = `-p ${port} --user ${username} -a ${password} -t set,get -c 10 -r 10000 -q`
   let isOver = false
-
-  beforeAll(async () => {
-    site = await Site.open()
-    const blueprint = '[blueprint]\nname = "cached"\nrequires = ["caching"]\n[slices]\n'
-    writeFileSync(join(site.directory, 'cached.toml'), blueprint)
-    for (const command of ['infra install caching', 'blueprint apply cached.toml']) {
-      const { exitCode, stderr } = await site.run(command.split(' '))
-      expect(exitCode, stderr).toBe(0)
+  let child
+  const running = (async () => {
+    for (; !isOver; await sleep(rounds(2_000, 500))) {
+      const length = rounds('-n 500', '-l')
+      child = spawn('redis-benchmark', `${args} ${length}`.split(' '), { stdio: 'ignore' })
+      await once(child, 'exit')
     }
-  })
-
-  afterAll(async () => {
+  })()
+  onTestFinished(() => {
     isOver = true
-    await Promise.all(loads.map((load) => load.kill() && once(load, 'exit')))
-    await site?.close()
+    child.kill()
+    return running
   })
+}
 
-  /** For Redis clients, as it is without a setting. */
-  const portOf = (id: string) => Number(new URL(site.arena.node(id).origin).port) + 10_000
+/** A connection that uses a cache with three copies. */
+async function open(id: string, name: string, writeQuorum: number): Promise<RawClient> {
+  const { host, port, username, password } = connectionTo(id)
+  const given = [name, JSON.stringify({ replicas: 3, writeQuorum }), 'com.acme:shop', '1']
+  let client: RawClient | undefined
+  await until(async () => {
+    client?.socket.destroy()
+    client = new RawClient(connect(port, host))
+    if ((await client.ask('auth', username, password)) !== '+OK') return false
+    return (await client.ask('aether.open', ...given)) === '+OK'
+  })
+  await client.ask('select', name)
+  return client
+}
 
-  /** It ends at the first error, and begins again. */
-  function load(id: string): void {
-    const args = ['-p', `${portOf(id)}`, '-t', 'set,get', '-c', '10', '-r', '10000', '-l', '-q']
-    const child = spawn('redis-benchmark', args, { stdio: 'ignore' })
-    loads.push(child)
-    child.once('exit', () => {
-      loads.splice(loads.indexOf(child), 1)
-      if (!isOver) setTimeout(() => load(id), 500)
-    })
+test('no answered write is lost, and BullMQ does every job', async () => {
+  const written: string[] = []
+  const done = new Set<unknown>()
+  const errors: string[] = []
+  const note = ({ message }: Error) => errors.push(message)
+  onTestFailed(() => console.error(errors.slice(0, 20).join('\n')))
+  let jobs = 0
+  const goOn = () => {
+    const [writesGoal, jobsGoal] = [written.length + rounds(200, 500), jobs + rounds(50, 200)]
+    return until(() => written.length >= writesGoal && jobs >= jobsGoal)
   }
+  if (hasLoad) for (const id of NODES) load(id)
+  for (const [at, victim] of NODES.entries()) {
+    // This is answered when all three have everything.
+    const all = await open(victim, 'everywhere', 3)
+    await until(async () => (await all.ask('set', 'a', '1')) === '+OK')
+    all.socket.destroy()
+    const other = NODES[(at + 1) % NODES.length]
+    const client = await open(other, 'orders', 2)
+    const connection = connectionTo(other)
+    const queue = new Queue('orders', { connection }).on('error', note)
+    // A job stalls each time that the reply which hands it out is lost.
+    const stalling = { stalledInterval: 2_000, lockDuration: 2_000, maxStalledCount: 10 }
+    const options = { connection, concurrency: 5, ...stalling }
+    const worker = new Worker('orders', async (job) => done.add(job.data.order), options)
+    worker.on('error', note)
 
-  /** A connection that uses a cache with these settings. */
-  async function open(id: string, name: string, settings: object): Promise<RawClient> {
-    let client: RawClient | undefined
-    await until(async () => {
-      client = new RawClient(connect(portOf(id), '127.0.0.1'))
-      const given = [name, JSON.stringify(settings), 'com.acme:shop', '1']
-      return (await client.ask('aether.open', ...given)) === '+OK'
-    })
-    await client?.ask('select', name)
-    return client as RawClient
-  }
-
-  test('no answered write is lost, and others take over', async () => {
-    const strong = { replicas: 3, writeQuorum: 2 }
-    const written: string[] = []
-    for (const id of NODES) load(id)
-    for (const [at, victim] of NODES.entries()) {
-      // This is answered when all three have everything.
-      const all = await open(victim, 'everywhere', { replicas: 3, writeQuorum: 3 })
-      await until(async () => (await all.ask('set', 'a', '1')) === '+OK')
-      const other = NODES[(at + 1) % NODES.length] as string
-      const client = await open(other, 'orders', strong)
-      const killed = written.length + 500
-      let ending: Promise<void> | undefined
-      for (let count = 0; written.length < killed + 500; count++) {
-        if (written.length === killed) ending ??= site.switchOff(victim)
+    let isOver = false
+    const write = async () => {
+      for (let count = 0; !isOver; count++) {
         const key = `${victim}-${count}`
         const answer = await client.ask('set', key, key)
         if (answer === '+OK') written.push(key)
         else expect(answer).toMatch(/^-(UNKNOWN|TRYAGAIN)/)
       }
-      await ending
-      for (const key of written) expect(await client.ask('get', key)).toBe(`$${key.length} ${key}`)
-      client.socket.destroy()
-      all.socket.destroy()
-      await site.arena.start()
     }
-  })
+    const addJobs = async () => {
+      // Its id makes an order one job, however often it is added.
+      const add = () => queue.add('order', { order: jobs }, { jobId: `order-${jobs}` })
+      for (let isAdded = false; !(isOver && isAdded); jobs += Number(isAdded)) {
+        isAdded = await add().then(Boolean, () => false)
+      }
+    }
+    const fail = async () => {
+      try {
+        await goOn()
+        await site.switchOff(victim)
+        await goOn()
+      } finally {
+        isOver = true
+      }
+    }
+    await Promise.all([write(), addJobs(), fail()])
+
+    for (const key of written) expect(await client.ask('get', key)).toBe(`$${key.length} ${key}`)
+    await expect.poll(() => done.size, { timeout: 120_000 }).toBe(jobs)
+    client.socket.destroy()
+    await worker.close()
+    await queue.close()
+    await site.arena.start()
+  }
 })
