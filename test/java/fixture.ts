@@ -14,6 +14,9 @@ export const LIBRARY_JAR = join(
   libraryFileNames(VERSION).jar,
 )
 
+/** JVM options with which a node builds no class archive, for an instance that is never restarted. */
+export const STARTED_ONCE = [...SHORT_LIVED, '-Xshare:auto'].join(' ')
+
 /** Compiles the sources of a folder against the library. */
 export function compile(sources: string, classes: string, library = LIBRARY_JAR): void {
   const files = globSync('*.java', { cwd: sources })

@@ -5,6 +5,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
+import { STARTED_ONCE } from '../../java/fixture.ts'
+import { SHORT_LIVED } from '../../support/fixture/jvm.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { missingMaven } from '../../system/clients/maven.ts'
 import { TeamNode } from '../team-node.ts'
@@ -29,7 +31,8 @@ describe.skipIf(isMissing)(
       port = await freePort()
       const h2 = `-Dh2.bindAddress=127.0.0.1 -Dloader.main=org.h2.tools.Server
       org.springframework.boot.loader.launch.PropertiesLauncher -tcp -tcpPort ${port} -ifNotExists`
-      database = spawn('java', ['-cp', await springLiquibaseJar(), ...h2.split(/\s+/)])
+      const jar = await springLiquibaseJar()
+      database = spawn('java', [...SHORT_LIVED, '-cp', jar, ...h2.split(/\s+/)])
       await once(database.stdout, 'data')
     }, 900_000)
 
@@ -50,6 +53,7 @@ describe.skipIf(isMissing)(
       [slices."${name}:web:1"]
       start_timeout = "10m"
       health = "/users"
+      env.JAVA_TOOL_OPTIONS = "${STARTED_ONCE}"
       ${source}_${framework === 'SPRING' ? 'URL' : 'JDBC_URL'} = "jdbc:h2:tcp://127.0.0.1:${port}/${node.directory}/${name}"
       ${source}_USERNAME = "app"
       ${source}_PASSWORD = "app"
