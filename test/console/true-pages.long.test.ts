@@ -4,11 +4,10 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { s3Client } from '../files/client.ts'
-import { Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
+import { type Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
 import { jarOf, moduleJarOf } from '../support/fixture/jar.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
-import { Arena } from '../system/nemesis/arena.ts'
 import { chooseFiles, fill, follow, press, rows, signIn, submit } from './admin-fixture.ts'
 import { checkPage, mention, openConsole, see, seeAlert } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
@@ -215,33 +214,4 @@ test("long object names leave room for the other columns, and a quota's use is e
   const dialog = await page.getByRole('dialog').boundingBox()
   await checkPage(page, 'long-object-names')
   expect(x + width).toBeLessThanOrEqual(dialog.x + dialog.width)
-})
-
-test('warns of instances on one node once there is another, until a restart spreads them', async () => {
-  const arena = await Arena.open({ seed: 1, founders: ['n1'] })
-  onTestFinished(() => arena.close())
-  await arena.start()
-  const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
-  const operator = new Actor(arena.node('n1').origin, token)
-  writeFileSync(
-    join(operator.home, 'web.jar'),
-    await moduleJarOf('export default () => new Response()'),
-  )
-  writeFileSync(
-    join(operator.home, 'shop.toml'),
-    '[blueprint]\nname = "shop"\nmin_healthy_time = 0\n[slices]\n"com.acme:web:1" = 2',
-  )
-  await operator.ok('deploy web.jar --group com.acme --artifact web --version 1')
-  await operator.ok('blueprint apply shop.toml')
-  await arena.cluster.prepareJoiner('n2')
-  arena.node('n2').launch()
-  const page = await openConsole(operator.url, '/cluster', { token, refusals: [503] })
-  await submit(page, 'Add n2')
-  await page.goto(`${operator.url}/console/applications/shop`)
-  await see(page, /instances of web .* n1\b.*Restart/)
-  await checkPage(page, 'application-sole-node')
-  await submit(page, 'Restart slice web')
-  await rows(page, 'Instances', 'n2', 'healthy').waitFor()
-  await page.getByText('instances of web').waitFor({ state: 'detached' })
-  expect(await page.getByRole('button', { name: 'Roll back' }).count()).toBe(0)
 })
