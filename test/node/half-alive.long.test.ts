@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { text, utf8 } from '../../src/base/bytes.ts'
 import {
   CLONE_REJECTED_MESSAGE,
@@ -14,22 +14,20 @@ import { localDisk } from '../../src/storage/disk.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture, sendRequest } from '../support/fixture/cluster.ts'
-import { temporaryDirectory } from '../support/fixture/server.ts'
+import { sendRequest } from '../support/fixture/cluster.ts'
+import { NODES, sharedCluster } from '../support/fixture/shared-cluster.ts'
 
-const IDS = ['n1', 'n2', 'n3']
 const PATIENCE = { timeout: 90_000, interval: 500 }
 
-let cluster: ClusterFixture
+const cluster = await sharedCluster()
+cluster.node('n3').serveIsolated()
 
-beforeEach(async () => {
-  cluster = await ClusterFixture.found(IDS, { directory: temporaryDirectory() })
-  await Promise.all(IDS.map((id) => cluster.node(id).start()))
-  await Promise.all(IDS.map((id) => cluster.node(id).ready()))
-  await cluster.authorize()
-}, 90_000)
+/** The length of each node's log when the test began. */
+const logStarts = new Map<string, number>()
 
-afterEach(() => cluster.close())
+beforeEach(() => {
+  for (const id of NODES) logStarts.set(id, cluster.node(id).logTail(Infinity).length)
+})
 
 function ask(id: string, path: string, method = 'GET', body?: string) {
   const options = { method, headers: cluster.credentials, timeoutMs: 20_000 }
@@ -48,7 +46,7 @@ async function ledBy(id: string): Promise<number> {
 }
 
 function logOf(id: string): string {
-  return cluster.node(id).logTail(Number.POSITIVE_INFINITY)
+  return cluster.node(id).logTail(Infinity).slice(logStarts.get(id))
 }
 
 /** Opening a pipe for writing hangs in the kernel until somebody reads it, as a hung disk does. */
@@ -109,37 +107,41 @@ test('a clone is refused and named by all, while the original goes on', async ()
   await expect.poll(() => statusAt('n1'), PATIENCE).toContain('strength: full')
 })
 
-const APP = '/repository/releases/com/acme/app'
 const FILES = { 'app-1.jar': 'large '.repeat(50_000), 'app-1-sources.jar': 'small' }
 
-/** Deploys a complete release, stops all nodes, and starts n3 alone with `serve_isolated`. */
-async function surviveWith(change: () => Promise<void> = async () => {}): Promise<void> {
+/**
+ * Deploys a complete release, kills all nodes, and starts n3 alone, which has `serve_isolated`.
+ * Returns the path of the artifact.
+ */
+async function survive(group: string, change = async () => {}): Promise<string> {
+  const app = `/repository/releases/${group}/app`
   for (const [name, bytes] of Object.entries(FILES)) {
-    expect((await ask('n1', `${APP}/1/${name}`, 'PUT', bytes)).status).toBe(201)
+    expect((await ask('n1', `${app}/1/${name}`, 'PUT', bytes)).status).toBe(201)
   }
   const versions = '<versioning><versions><version>1</version></versions></versioning>'
-  const metadata = `<metadata><groupId>com.acme</groupId><artifactId>app</artifactId>${versions}</metadata>`
-  expect((await ask('n1', `${APP}/maven-metadata.xml`, 'PUT', metadata)).status).toBe(200)
+  const metadata = `<metadata><groupId>${group}</groupId><artifactId>app</artifactId>${versions}</metadata>`
+  expect((await ask('n1', `${app}/maven-metadata.xml`, 'PUT', metadata)).status).toBe(200)
   await expect.poll(() => statusAt('n3'), PATIENCE).toContain('strength: full')
   // Longer than a node takes to record what is committed.
   await sleep(5_000)
-  await Promise.all(IDS.map((id) => cluster.node(id).kill()))
-  cluster.node('n3').serveIsolated()
+  await Promise.all(NODES.map((id) => cluster.node(id).kill()))
   await change()
+  const logged = logOf('n3').length
   await cluster.node('n3').start()
   await expect
-    .poll(() => logOf('n3'), PATIENCE)
+    .poll(() => logOf('n3').slice(logged), PATIENCE)
     .toMatch(/"level":"warn".*"reason":.*"msg":"[^"]*quorum[^"]*metrics/)
+  return app
 }
 
 test('a survivor of a power cut serves status, metrics and releases, and then rejoins', async () => {
-  await surviveWith()
+  const app = await survive('recent')
   expect(await statusAt('n3')).toMatch(/NO QUORUM.*\bn1\b.*\bn2\b.*cluster recover/)
   expect((await ask('n3', '/metrics')).body).toContain('\naether_cluster_has_quorum 0\n')
   for (const [name, body] of Object.entries(FILES)) {
-    expect(await ask('n3', `${APP}/1/${name}`)).toMatchObject({ status: 200, body })
+    expect(await ask('n3', `${app}/1/${name}`)).toMatchObject({ status: 200, body })
   }
-  expect((await ask('n3', `${APP}/2/app-2.jar`)).status).toBe(503)
+  expect((await ask('n3', `${app}/2/app-2.jar`)).status).toBe(503)
   expect((await ask('n3', '/health/ready')).status).toBe(503)
   expect((await ask('n3', '/api/v1/blueprints')).status).toBe(503)
   const headers = { Authorization: 'Bearer aether_unknown' }
@@ -148,11 +150,11 @@ test('a survivor of a power cut serves status, metrics and releases, and then re
   await cluster.node('n1').start()
   await cluster.node('n3').ready(90_000)
   expect((await unknown()).status).toBe(401)
-  expect((await ask('n3', `${APP}/2/app-2.jar`, 'PUT', 'next')).status).toBe(201)
+  expect((await ask('n3', `${app}/2/app-2.jar`, 'PUT', 'next')).status).toBe(201)
 })
 
 test('a survivor whose state is more than a day old serves its status, and no release', async () => {
-  await surviveWith(async () => {
+  const app = await survive('stale', async () => {
     const path = join(cluster.node('n3').data, 'last-quorum')
     const options = { disk: localDisk, path, failStop: new FailStop(), admit: async () => true }
     const { file, content } = await SnapshotFile.open(options)
@@ -160,8 +162,8 @@ test('a survivor whose state is more than a day old serves its status, and no re
     await file.save(utf8(JSON.stringify({ ...saved, quorumMs: saved.quorumMs - 86_400_000 })))
   })
   expect(await statusAt('n3')).toContain('NO QUORUM')
-  expect((await ask('n3', `${APP}/1/app-1-sources.jar`)).status).toBe(503)
+  expect((await ask('n3', `${app}/1/app-1-sources.jar`)).status).toBe(503)
   await cluster.node('n1').start()
   await cluster.node('n3').ready(90_000)
-  expect((await ask('n3', `${APP}/1/app-1-sources.jar`)).status).toBe(200)
+  expect((await ask('n3', `${app}/1/app-1-sources.jar`)).status).toBe(200)
 })
