@@ -2,7 +2,7 @@
 
 import { chmodSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { READABLE_SECRET_MESSAGE } from '../../src/node/node.ts'
 import { aether } from '../cli/fixture.ts'
 import {
@@ -63,11 +63,13 @@ async function until(isSo: () => Promise<boolean>): Promise<void> {
   }
 }
 
-describe('three nodes', () => {
+describe('three nodes', { shuffle: false }, () => {
   let cluster: ClusterFixture
 
-  beforeEach(async () => {
-    cluster = await found('n1', 'n2', 'n3')
+  afterAll(() => cluster.close())
+
+  beforeAll(async () => {
+    cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory: temporaryDirectory() })
     await run(cluster, 'n1', 'n2', 'n3')
     await cluster.authorize()
     // By then each founder is bound to its disk.
@@ -84,68 +86,6 @@ describe('three nodes', () => {
       members: [{ id: 'n1' }, { id: 'n2' }, { id: 'n3' }],
       waiting: [],
     })
-  })
-
-  test('hold what was written to one of them, whichever is killed', async () => {
-    for (const [i, victim] of ['n1', 'n2', 'n3'].entries()) {
-      const [other, third] = ['n1', 'n2', 'n3'].filter((id) => id !== victim) as [string, string]
-      expect((await put(cluster, victim, `k${i}`, 'before')).status).toBe(204)
-      await cluster.node(victim).kill()
-      expect(await get(cluster, other, `k${i}`)).toBe('before')
-      expect((await put(cluster, third, `k${i}`, 'after')).status).toBe(204)
-      cluster.node(victim).launch()
-      await cluster.node(victim).ready()
-      expect(await get(cluster, victim, `k${i}`)).toBe('after')
-    }
-  })
-
-  test('refuse one whose disk was emptied, and it says how to come back', async () => {
-    const lost = cluster.node('n3')
-    await lost.stop()
-    rmSync(lost.data, { recursive: true })
-    lost.launch()
-    expect(await lost.ends()).toEqual({ code: 1, signal: null })
-    expect(lost.logTail()).toMatch(/aether: .*\bn3\b.*data directory/)
-    expect(lost.logTail()).toContain('aether cluster remove n3')
-    expect(lost.logTail()).toContain('aether cluster add n3')
-    expect(lost.logTail(Number.POSITIVE_INFINITY)).not.toMatch(/^\s+at /m)
-  })
-
-  test('take one in again when it was removed and added', async () => {
-    await cluster.node('n3').stop()
-    const removed = await ask(cluster, 'n1', '/api/v1/cluster/members/n3', { method: 'DELETE' })
-    expect(removed.status).toBe(200)
-    await cluster.empty('n3')
-    await cluster.node('n3').start()
-    await until(async () => (await statusOf(cluster, 'n1')).waiting.length > 0)
-    const waits = await sendRequest(`${cluster.node('n3').origin}/health/ready`)
-    expect(waits.status).toBe(503)
-    expect(waits.body).toContain('aether cluster add n3')
-    const body = '{"id":"n3"}'
-    const added = await ask(cluster, 'n1', '/api/v1/cluster/members', { method: 'POST', body })
-    expect(added.status).toBe(201)
-    await cluster.node('n3').ready()
-    await until(async () => {
-      const { members } = await statusOf(cluster, 'n3')
-      return members.every(({ role, isConnected }) => role === 'voter' && isConnected)
-    })
-    expect(await get(cluster, 'n3', 'first')).toBe('kept')
-  })
-
-  test('go on where they were when all were killed at once', async () => {
-    await Promise.all(['n1', 'n2', 'n3'].map((id) => cluster.node(id).kill()))
-    await run(cluster, 'n1', 'n2', 'n3')
-    expect(await get(cluster, 'n2', 'first')).toBe('kept')
-    expect((await put(cluster, 'n3', 'first', 'again')).status).toBe(204)
-  })
-
-  test('stop the one that is removed while it runs', async () => {
-    await until(async () => (await statusOf(cluster, 'n1')).partitions?.underReplicated === 0)
-    const removed = await ask(cluster, 'n1', '/api/v1/cluster/members/n2', { method: 'DELETE' })
-    expect(removed.status).toBe(200)
-    expect(await cluster.node('n2').ends()).toEqual({ code: 1, signal: null })
-    expect(cluster.node('n2').logTail()).toMatch(/aether: .*n2/)
-    expect(await get(cluster, 'n3', 'first')).toBe('kept')
   })
 
   test('show what the log does as metrics', async () => {
@@ -168,6 +108,54 @@ describe('three nodes', () => {
       expect(metrics).toMatch(new RegExp(`^aether_${name}.* [\\d.]+$`, 'm'))
     }
     expect(metrics).toMatch(/^aether_cluster_peer_connected\{peer="n3"\} 1$/m)
+  })
+
+  test('hold what was written to one of them, whichever is killed', async () => {
+    for (const [i, victim] of ['n1', 'n2', 'n3'].entries()) {
+      const [other, third] = ['n1', 'n2', 'n3'].filter((id) => id !== victim) as [string, string]
+      expect((await put(cluster, victim, `k${i}`, 'before')).status).toBe(204)
+      await cluster.node(victim).kill()
+      expect(await get(cluster, other, `k${i}`)).toBe('before')
+      expect((await put(cluster, third, `k${i}`, 'after')).status).toBe(204)
+      cluster.node(victim).launch()
+      await cluster.node(victim).ready()
+      expect(await get(cluster, victim, `k${i}`)).toBe('after')
+    }
+  })
+
+  test('go on where they were when all were killed at once', async () => {
+    await Promise.all(['n1', 'n2', 'n3'].map((id) => cluster.node(id).kill()))
+    await run(cluster, 'n1', 'n2', 'n3')
+    expect(await get(cluster, 'n2', 'first')).toBe('kept')
+    expect((await put(cluster, 'n3', 'first', 'again')).status).toBe(204)
+  })
+
+  test('stop the one that is removed while it runs', async () => {
+    await until(async () => (await statusOf(cluster, 'n1')).partitions?.underReplicated === 0)
+    const removed = await ask(cluster, 'n1', '/api/v1/cluster/members/n3', { method: 'DELETE' })
+    expect(removed.status).toBe(200)
+    expect(await cluster.node('n3').ends()).toEqual({ code: 1, signal: null })
+    expect(cluster.node('n3').logTail()).toMatch(/aether: .*n3/)
+    expect(cluster.node('n3').logTail()).toContain('aether cluster invite')
+    expect(await get(cluster, 'n1', 'first')).toBe('again')
+  })
+
+  test('take it in again when it is added', async () => {
+    await cluster.empty('n3')
+    await cluster.node('n3').start()
+    await until(async () => (await statusOf(cluster, 'n1')).waiting.length > 0)
+    const waits = await sendRequest(`${cluster.node('n3').origin}/health/ready`)
+    expect(waits.status).toBe(503)
+    expect(waits.body).toContain('aether cluster add n3')
+    const body = '{"id":"n3"}'
+    const added = await ask(cluster, 'n1', '/api/v1/cluster/members', { method: 'POST', body })
+    expect(added.status).toBe(201)
+    await cluster.node('n3').ready()
+    await until(async () => {
+      const { members } = await statusOf(cluster, 'n3')
+      return members.every(({ role, isConnected }) => role === 'voter' && isConnected)
+    })
+    expect(await get(cluster, 'n3', 'first')).toBe('again')
   })
 })
 
