@@ -2,7 +2,7 @@
  * Takes the commands that a status or an error recommends from the output, and runs them in that
  * state. `snapshots.long.test.ts` does the same for restored snapshots.
  */
-import { renameSync, rmSync, writeFileSync } from 'node:fs'
+import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
@@ -65,7 +65,6 @@ async function startCluster(size: number) {
 
   async function moveAside(advice: string) {
     await follow(advice, 'stop', { '<directory>': lost.data })
-    rmSync(`${lost.data}.old`, { recursive: true, force: true })
     renameSync(lost.data, `${lost.data}.old`)
   }
 
@@ -86,11 +85,8 @@ async function startCluster(size: number) {
   return { cluster, directory, nodes, kept, lost, admin, ...steps }
 }
 
-/** The wrong directory comes first, since only a founder exits over it. A node that has joined waits. */
-const FAULTS = [
-  (data) => renameSync(data, `${data}.unmounted`),
-  (data) => writeFileSync(join(data, 'consensus/identity'), 'damaged'),
-]
+const damageIdentity = (data) => writeFileSync(join(data, 'consensus/identity'), 'damaged')
+const unmount = (data) => renameSync(data, `${data}.unmounted`)
 
 /** Restarts the node with the fault, and returns the error with which it exits. */
 async function startError(node, fault) {
@@ -103,33 +99,42 @@ async function startError(node, fault) {
   return log.slice(log.lastIndexOf('\naether: '))
 }
 
-test('one of two nodes has a wrong or damaged disk: recover, stop, invite, join', async () => {
-  const { lost, admin, recover, moveAside, invite, expectHealthy } = await startCluster(2)
-  for (const fault of FAULTS) {
-    const advice = await startError(lost, fault)
-    const { stderr } = await admin.run(...commandIn(advice, 'cluster remove'))
-    expect(stderr).toContain('aether cluster recover')
-    expect(stderr).not.toMatch(/--force|cluster drain/)
-    await recover(advice)
-    await moveAside(advice)
-    await invite(advice)
-    await expectHealthy(2)
+/** Returns the advice on a wrong directory, which has the same commands as that on a damaged one. */
+async function adviceOnDisk({ lost, follow }, commands: readonly string[]) {
+  const onDamage = await startError(lost, damageIdentity)
+  await follow(onDamage, 'stop', { '<directory>': lost.data })
+  const advice = await startError(lost, unmount)
+  for (const command of ['cluster remove', ...commands]) {
+    expect(commandIn(onDamage, command)).toEqual(commandIn(advice, command))
   }
+  return advice
+}
+
+test('one of two nodes has a wrong or damaged disk: recover, stop, invite, join', async () => {
+  const started = await startCluster(2)
+  const { admin, recover, moveAside, invite, expectHealthy } = started
+  const advice = await adviceOnDisk(started, ['cluster recover', 'cluster invite'])
+  const { stderr } = await admin.run(...commandIn(advice, 'cluster remove'))
+  expect(stderr).toContain('aether cluster recover')
+  expect(stderr).not.toMatch(/--force|cluster drain/)
+  await recover(advice)
+  await moveAside(advice)
+  await invite(advice)
+  await expectHealthy(2)
 })
 
 test('one of three nodes has a wrong or damaged disk: remove, stop, add', async () => {
-  const { cluster, lost, follow, statusWith, moveAside, expectHealthy } = await startCluster(3)
-  for (const fault of FAULTS) {
-    const advice = await startError(lost, fault)
-    await follow(advice, 'cluster remove')
-    await moveAside(advice)
-    cluster.declare(lost.id, ['n1', lost.id], { join: true })
-    await lost.start()
-    const waiting = await statusWith('aether cluster add')
-    expect(commandIn(waiting, 'cluster add')).toEqual(commandIn(advice, 'cluster add'))
-    await follow(advice, 'cluster add')
-    await expectHealthy(3)
-  }
+  const started = await startCluster(3)
+  const { cluster, lost, follow, statusWith, moveAside, expectHealthy } = started
+  const advice = await adviceOnDisk(started, ['cluster add'])
+  await follow(advice, 'cluster remove')
+  await moveAside(advice)
+  cluster.declare(lost.id, ['n1', lost.id], { join: true })
+  await lost.start()
+  const waiting = await statusWith('aether cluster add')
+  expect(commandIn(waiting, 'cluster add')).toEqual(commandIn(advice, 'cluster add'))
+  await follow(advice, 'cluster add')
+  await expectHealthy(3)
 })
 
 test('the only member has a damaged disk: stop, salvage', async () => {
