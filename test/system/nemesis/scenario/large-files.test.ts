@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Client, head, noise, Wire } from '../../../maven/protocol/client.ts'
 import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../../../maven/protocol/large.ts'
 import { ClusterFixture, type ClusterNode, sendRequest } from '../../../support/fixture/cluster.ts'
+import { rounds } from '../../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const NODES = ['n1', 'n2', 'n3']
@@ -111,9 +112,9 @@ test('an upload cut at any chunk boundary leaves nothing to be seen, and is take
   }
 })
 
-test('an artifact of 500 MB whose node is killed half way is not there, and goes through another node', async () => {
+test('a large artifact whose node is killed half way is not there, and goes through another node', async () => {
   const path = pathOf('killed')
-  const sizeBytes = 500 * MiB
+  const sizeBytes = rounds(80, 500) * MiB
   const victim = cluster.node('n3')
   let killed: Promise<void> | undefined
   const upload = uploadLarge(victim.httpPort, `/repository/${path}`, sizeBytes, (sentBytes) => {
