@@ -3,8 +3,16 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
-import { gradle } from './gradle.ts'
-import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, type Run } from './maven.ts'
+import { useGradleDaemon } from './gradle.ts'
+import {
+  isInstalled,
+  Maven,
+  missingMaven,
+  PLUGIN_CACHE,
+  type Run,
+  run,
+  TESTED_NEWER_MAVENS,
+} from './maven.ts'
 
 const missing = missingMaven()
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
@@ -98,10 +106,10 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     await build('second', join(cwd, 'settings.xml'))
   })
 
-  describe.each(['installed', '3.9.16', '3.10.3', '4.0.0-rc-5'])('Maven %s', (version) => {
+  describe.each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
     let client: Maven
     beforeAll(async () => {
-      client = version === 'installed' ? maven : await maven.fetchMaven(version)
+      client = await maven.fetchMaven(version)
     })
 
     it.each(FAULTS)(
@@ -118,7 +126,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     )
   })
 
-  describe.skipIf(!isInstalled('gradle', '--version') && !isRequired)('Gradle', () => {
+  describe.skipIf(!isInstalled('which', 'gradle-current') && !isRequired)('Gradle', () => {
+    const gradle = useGradleDaemon()
+
     it.each(FAULTS)('fails while the other server $does, and works afterwards', async (fault) => {
       const name = `${fault.name}-gradle`
       const project = maven.project({
@@ -128,7 +138,8 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
           dependencies { needed 'org.late:${name}:1' }
           task fetch(type: Copy) { from configurations.needed; into 'got' }`,
       })
-      await recovers(name, fault, () => gradle(project, 'fetch', join(directory, 'gradle')))
+      const flags = ['-g', join(directory, 'gradle'), 'fetch']
+      await recovers(name, fault, () => run(gradle, flags, { cwd: project }))
     })
   })
 
