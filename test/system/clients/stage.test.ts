@@ -1,80 +1,54 @@
 /**
- * Real Maven and Gradle release several modules on three nodes with `aether stage run`. They have
- * only the settings of `aether setup`, a token for everything, and the build cache on.
+ * Real Maven and Gradle release several modules with `aether stage run`. They have only the
+ * settings of `aether setup`, a token for everything, and the build cache on.
+ * `maven/stages/failover.long.test.ts` has the failures of nodes.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { mavenCacheSnippets } from '../../../src/base/build-settings/build-cache.ts'
 import { Admin, through } from '../../backup/fixture.ts'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { directoryOf, pathOf, versionsIn } from '../../maven/stages/release.ts'
-import { Actor } from '../../node/access/fixture.ts'
-import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { Developer } from './developer.ts'
+import { useGradleDaemon } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const MAVEN = '3.9.16'
 /** Each needs the one before it. */
 const MODULES = ['api', 'core', 'app']
-const TAKEOVER = { timeout: 120_000, interval: 200 }
 
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 const isMissing = missingMaven() !== undefined || !isInstalled('which', 'gradle-current')
 
-describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () => {
+describe.skipIf(isMissing && !isRequired)('a staged release of several modules', () => {
   const directory = temporaryDirectory()
   const maven = new Maven(directory, '')
-  const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
-  let cluster: ClusterFixture
+  let company: Awaited<ReturnType<typeof startCompany>>
   let central: Upstream
-  /** Builds use n2. The reader uses n3, and n1 is killed. */
   let [admin, ci, reader]: Actor[] = []
-  let consumer: ReturnType<typeof startConsumer>
 
   beforeAll(async () => {
     central = await Upstream.start()
     central.serve(PLUGIN_CACHE)
-    cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, host: '127.0.0.1' })
-    for (const node of cluster.nodes.values()) {
-      // With a public name a node wants a token for reading.
-      writeFileSync(node.config, `hosts = ["repo.test"]\n${readFileSync(node.config, 'utf8')}`)
-      node.launch()
-    }
-    await Promise.all(cluster.running().map((node) => node.ready(TAKEOVER.timeout)))
-    await cluster.authorize()
-    const token = cluster.credentials['Authorization'].replace('Bearer ', '')
-    admin = new Actor(cluster.node('n2').origin, token)
+    company = await startCompany()
+    admin = company.admin
     await admin.ok(`repo add central --url ${central.url}`)
     await admin.ok('repo add outputs --type cache --size 100MB')
     ci = await admin.createToken('ci --role deploy')
-    reader = (await admin.createToken('reader --role read')).at(cluster.node('n3').origin)
-    expect(await new Actor(reader.url).status('public/')).toBe(401)
-    consumer = startConsumer()
-  }, 300_000)
-
-  afterEach(() => expect(consumer.failures).toEqual([]))
-
-  afterAll(async () => {
-    await consumer?.stop()
-    await Promise.all([cluster?.close(), central?.close()])
+    reader = await admin.createToken('reader --role read')
+    expect(await company.anonymous.status('public/')).toBe(401)
   })
 
-  /** Like Maven, it repeats a request that gets 503. */
-  async function get(path: string) {
-    for (;;) {
-      const answer = await reader.get(`public/${path}`)
-      if (answer.status !== 503) return answer
-      await sleep(100)
-    }
-  }
+  afterAll(() => Promise.all([company?.server.stop(), central?.close()]))
 
+  const get = (path: string) => reader.get(`public/${path}`)
   const listed = async (name) =>
     versionsIn((await get(`${directoryOf(name)}/maven-metadata.xml`)).text)
   const isServed = async (name, extension) => (await get(pathOf(name, extension))).status === 200
@@ -95,25 +69,6 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
     return found.some(Boolean) ? 'partial' : 'absent'
   }
 
-  /** Asks for what a build with the range `[1,)` needs, far more often than a JVM could. */
-  function startConsumer() {
-    const failures = []
-    let isRunning = true
-    const resolve = async (group: string) => {
-      const newest = (await listed(`${group}:app`)).at(-1)
-      if (newest && (await served(group, newest)).includes(false))
-        failures.push(`${group}:app:${newest} is listed, and a file of it is missing`)
-    }
-    const running = (async () => {
-      while (isRunning) await Promise.all([resolve('com.shop'), resolve('com.bank'), sleep(250)])
-    })().catch((error) => failures.push(error))
-    const stop = () => {
-      isRunning = false
-      return running
-    }
-    return { failures, stop }
-  }
-
   const sources = Object.fromEntries(
     MODULES.map((name) => [`${name}/src/main/java/${name}/A.java`, `package ${name}; class A {}`]),
   )
@@ -121,7 +76,8 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
   // The last test resolves what the others have published.
   describe('Maven', { shuffle: false }, () => {
     let user: Developer
-    const DEPLOY = [mvn, '-B', 'deploy', '-Dmaven.build.cache.remote.save.enabled=true']
+    let mvn: string
+    const DEPLOY = ['-B', 'deploy', '-Dmaven.build.cache.remote.save.enabled=true']
 
     function projectOf(version: string, files: Record<string, string>, group = 'com.shop') {
       const parent = `${group}:parent:${version}`
@@ -143,20 +99,18 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       const target = `-DaltDeploymentRepository=here::default::file://${directory}/warm-up`
       const goals = ['deploy', target, '-Dmaven.install.skip']
       const cache = `-Dmaven.build.cache.location=${directory}/warm-up-cache`
-      for (const [tool, files] of [
-        [await maven.fetchMaven(MAVEN), { [extension.file]: extension.text }],
-        [maven, {}],
-      ]) {
-        const ran = await tool.mvn(projectOf('0', files, 'warm'), [...goals, cache], PLUGIN_CACHE)
-        expect(ran.code, ran.output).toBe(0)
-      }
+      const tool = await maven.fetchMaven(MAVEN)
+      const project = projectOf('0', { [extension.file]: extension.text }, 'warm')
+      const ran = await tool.mvn(project, [...goals, cache], PLUGIN_CACHE)
+      expect(ran.code, ran.output).toBe(0)
+      mvn = tool.program
       user = await new Developer(ci).setUp('maven')
     }, 600_000)
 
-    /** Starts the command, and lets it reach the cluster at `url`. */
+    /** Starts the command, and lets it reach the node at `url`. */
     function start(cwd: string, url = ci.url) {
       const env = { ...process.env, ...user.env, AETHER_SERVER: url }
-      const words = [AETHER, 'stage', 'run', '--', ...DEPLOY]
+      const words = [AETHER, 'stage', 'run', '--', mvn, ...DEPLOY]
       const command = spawn(process.execPath, words, { cwd, env, detached: true })
       let output = ''
       for (const stream of [command.stdout, command.stderr])
@@ -167,9 +121,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       return { ended, id, kill: () => isRunning() && process.kill(-command.pid, 'SIGKILL') }
     }
 
-    const gated = async (gate, url = ci.url) =>
-      (await through(new Admin(url, ci.token, ci.home), gate)).url
-    const stageState = async (id) => JSON.parse((await ci.get(`/api/v1/stages/${id}`)).text).state
+    const gated = async (gate) => (await through(new Admin(ci.url, ci.token, ci.home), gate)).url
 
     test('a build that fails in its last module is absent, and whole when it is repeated', async () => {
       const broken = { 'app/src/main/java/app/A.java': 'no Java' }
@@ -196,48 +148,22 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       expect([code, await stateOf('1.2')], output).toEqual([null, 'absent'])
     })
 
-    /** Resolves with the command when it has asked the node at `url` to publish. */
-    async function startPublishing(version: string, url: string) {
-      const asked = Promise.withResolvers()
-      const gate = (line) => /^POST .*publish/.test(line) && asked.resolve(undefined)
-      const command = start(projectOf(version, user.files), await gated(gate, url))
-      expect(await Promise.race([asked.promise, command.ended])).toBeUndefined()
-      return command
-    }
-
-    /** Once no node works on the stage, the release is as the stage says, and can be finished. */
-    async function expectNoPart(version: string, id: string) {
-      await expect.poll(() => stageState(id), TAKEOVER).toMatch(/^(open|published)$/)
-      const isPublished = (await stageState(id)) === 'published'
-      expect(await stateOf(version)).toBe(isPublished ? 'whole' : 'absent')
-      await ci.ok(`stage publish ${id}`)
-      expect(await stateOf(version)).toBe('whole')
-    }
-
-    test('a command that is killed while it publishes leaves no part', async () => {
-      const command = await startPublishing('1.3', ci.url)
-      while ((await stageState(command.id())) === 'open');
-      command.kill()
-      await expectNoPart('1.3', command.id())
-    })
-
-    test('a node that is killed when it serves the first file leaves no part', async () => {
-      const version = '1.4'
-      const node = cluster.node('n1')
-      const command = await startPublishing(version, node.origin)
-      while (!(await isServed(`com.shop:parent:${version}`, 'pom')));
-      await node.kill()
-      await node.start()
-      await node.ready(TAKEOVER.timeout)
+    test('a command that cannot reach the node to publish says how to finish', async () => {
+      let attempts = 0
+      const url = await gated((line) => /^POST .*publish/.test(line) && ++attempts && 'cut')
+      const command = start(projectOf('1.3', user.files), url)
       const { code, output } = await command.ended
-      if (code === 0) expect(await stateOf(version)).toBe('whole')
-      else expect(output).toContain(`aether stage publish ${command.id()}`)
-      await expectNoPart(version, command.id())
+      expect(code).not.toBe(0)
+      expect(attempts).toBeGreaterThan(1)
+      expect(output).toContain(`aether stage publish ${command.id()}`)
+      expect(await stateOf('1.3')).toBe('absent')
+      await ci.ok(`stage publish ${command.id()}`)
+      expect(await stateOf('1.3')).toBe('whole')
     })
 
     test('a script that starts Maven with settings of its own is staged too', async () => {
       const cwd = projectOf('2.1', user.files)
-      const script = `${DEPLOY.join(' ')} -s ~/.m2/settings.xml`
+      const script = `${mvn} ${DEPLOY.join(' ')} -s ~/.m2/settings.xml`
       await user.succeed(cwd, `${AETHER} stage run -- sh -c '${script}'`)
       expect(await stateOf('2.1')).toBe('whole')
     })
@@ -252,6 +178,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
   })
 
   describe('Gradle', () => {
+    const gradle = useGradleDaemon()
     let user: Developer
 
     beforeAll(async () => {
@@ -272,7 +199,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
       const cwd = maven.project({
         ...sources,
         ...Object.fromEntries(scripts),
-        gradlew: '#!/bin/sh\nexec gradle-current --no-daemon "$@"',
+        gradlew: `#!/bin/sh\nexec ${gradle} "$@"`,
         'gradle.properties': user.files['gradle.properties'],
         'settings.gradle': `${user.files['settings.gradle']}include ${MODULES.map((it) => `'${it}'`)}`,
       })
