@@ -149,69 +149,73 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
     central.serve(fetched())
   }, 600_000)
 
-  test('gets itself, a plugin and snapshots, and publishes by the suffix', async () => {
-    await admin.deploy('com.acme:sbt-tool:1')
-    await deploySplitSnapshot(admin)
-    const user = await developer('sbt')
-    const cwd = maven.project({
-      ...BUILD,
-      'project/plugins.sbt': 'libraryDependencies += "com.acme" % "sbt-tool" % "1"',
-      'build.sbt': `${BUILD['build.sbt']}name := "scala"\nThisBuild / version := "2-SNAPSHOT"
-        libraryDependencies += "com.acme" % "base" % "1-SNAPSHOT"
-        libraryDependencies += "com.acme" % "split" % "1-SNAPSHOT"
-        libraryDependencies += ("com.acme" % "split" % "1-SNAPSHOT").classifier("linux")
-        Compile / packageDoc / publishArtifact := false
-        ${user.files['build.sbt']}`,
-    })
-    // sbt-dynver sets these for a commit without a tag.
-    const untagged = `'set Seq(ThisBuild / version := "2+1-5546a725", ThisBuild / isSnapshot := true)'`
-    await user.succeed(
-      cwd,
-      `${user.shell.join('\n')}\nsbt -batch update publish ${untagged} publish`,
-    )
-    expect(await versionsOf('scala', 'releases')).toBe('2+1-5546a725')
-    expect(await versionsOf('scala', 'snapshots')).toBe('2-SNAPSHOT')
-  })
-
-  test('stages beside its background server, and leaves none with the stage', async () => {
-    const user = await developer('sbt')
-    const cwd = maven.project({
-      ...BUILD,
-      'build.sbt': `${BUILD['build.sbt']}name := "served"\nThisBuild / version := "1"
-        Compile / packageDoc / publishArtifact := false
-        ${user.files['build.sbt']}`,
-    })
+  // The first test starts the background server that the second one needs.
+  describe('with printed settings', { shuffle: false }, () => {
+    let user: Developer
+    let cwd: string
     const hold = `${join(import.meta.dirname, '../../../bin/aether.mjs')} stage run --hold --`
     const script = (command: string) => [...user.shell, command].join('\n')
-    onTestFinished(
-      async () => void (await user.bash(cwd, script('sbt --jvm-client shutdown'))),
-      60_000,
-    )
+    const setRelease = (version: number) =>
+      `set Seq(ThisBuild / version := "${version}", libraryDependencies := Nil)`
+    /** A script hides sbt from `stage run`. */
+    const stagedScript = () =>
+      script(`${hold} sh -c 'sbt --jvm-client "$0"' '${setRelease(1)}; publish'`)
+    const shutDown = () => user.bash(cwd, script('sbt --jvm-client shutdown'))
+    const isServerRunning = () => existsSync(join(cwd, 'project/target/active.json'))
 
-    // A script hides sbt from `stage run`, so its client starts a server, which must not stay.
-    const stagedScript = script(`${hold} sh -c 'sbt --jvm-client publish'`)
-    await user.succeed(cwd, stagedScript)
-    expect(existsSync(join(cwd, 'project/target/active.json')), 'a server is left').toBe(false)
+    beforeAll(async () => {
+      await admin.deploy('com.acme:sbt-tool:1')
+      await deploySplitSnapshot(admin)
+      user = await developer('sbt')
+      cwd = maven.project({
+        ...BUILD,
+        'project/plugins.sbt': 'libraryDependencies += "com.acme" % "sbt-tool" % "1"',
+        'build.sbt': `${BUILD['build.sbt']}name := "scala"\nThisBuild / version := "2-SNAPSHOT"
+          libraryDependencies += "com.acme" % "base" % "1-SNAPSHOT"
+          libraryDependencies += "com.acme" % "split" % "1-SNAPSHOT"
+          libraryDependencies += ("com.acme" % "split" % "1-SNAPSHOT").classifier("linux")
+          Compile / packageDoc / publishArtifact := false
+          ${user.files['build.sbt']}`,
+      })
+    })
+    afterAll(() => isServerRunning() && shutDown())
 
-    // The developer's own server would ignore the stage, so the same script is now refused.
-    await user.succeed(cwd, script('sbt --jvm-client compile'))
-    const refusal = await user.bash(cwd, stagedScript)
-    expect(refusal.output).toContain(realpathSync(cwd))
-    expect(refusal.output).toContain('sbt --client shutdown')
-    expect(refusal.output).not.toContain('[info]')
-    expect(refusal.code).toBe(1)
+    test('gets itself, a plugin and snapshots, and publishes by the suffix', async () => {
+      // sbt-dynver sets these for a commit without a tag.
+      const untagged =
+        'set Seq(ThisBuild / version := "2+1-5546a725", ThisBuild / isSnapshot := true)'
+      await user.succeed(cwd, script(`sbt --jvm-client 'update; publish; ${untagged}; publish'`))
+      expect(await versionsOf('scala', 'releases')).toBe('2+1-5546a725')
+      expect(await versionsOf('scala', 'snapshots')).toBe('2-SNAPSHOT')
+    })
 
-    // A direct call of sbt runs beside that server.
-    await user.succeed(
-      cwd,
-      script(`${hold} sbt --jvm-client 'set ThisBuild / version := "2"' publish`),
-    )
+    test('stages beside its background server, and leaves none with the stage', async () => {
+      // The developer's own server would ignore the stage, so a script is refused.
+      const refusal = await user.bash(cwd, stagedScript())
+      expect(refusal.output).toContain(realpathSync(cwd))
+      expect(refusal.output).toContain('sbt --client shutdown')
+      expect(refusal.output).not.toContain('[info]')
+      expect(refusal.code).toBe(1)
 
-    // The server has kept the developer's settings, and publishes without a stage.
-    await user.succeed(cwd, script(`sbt --jvm-client 'set ThisBuild / version := "3"; publish'`))
-    const released = await admin.ok('versions com.acme:served --repository releases')
-    expect(released.match(/^\d\S*/gm), 'the staged versions are still held').toEqual(['3'])
-  }, 400_000)
+      // A direct call of sbt runs beside that server.
+      await user.succeed(cwd, script(`${hold} sbt --jvm-client '${setRelease(2)}' publish`))
+
+      // The server has kept the developer's settings, and publishes without a stage.
+      await user.succeed(cwd, script(`sbt --jvm-client '${setRelease(3)}; publish'`))
+
+      // Without it, the script's client starts a server, which must not stay.
+      await shutDown()
+      await expect.poll(isServerRunning).toBe(false)
+      await user.succeed(cwd, stagedScript())
+      expect(isServerRunning(), 'a server is left').toBe(false)
+
+      const released = await admin.ok('versions com.acme:scala --repository releases')
+      expect(released.match(/^\d\S*/gm).sort(), 'the staged versions are still held').toEqual([
+        '2+1-5546a725',
+        '3',
+      ])
+    }, 400_000)
+  })
 
   test('is recorded with its own jars, also by a node that asks for no token', async () => {
     const open = await startServer()
