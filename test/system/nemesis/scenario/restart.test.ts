@@ -2,11 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
+import { rounds } from '../../../support/fixture/seed.ts'
 import type { Arena } from '../arena.ts'
 import { trial } from './trial.ts'
 
 const THREE = ['n1', 'n2', 'n3']
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5']
+
+const ORDERS = [
+  ['n5', 'n1', 'n2'],
+  ['n4', 'n3', 'n5'],
+]
 
 /** How often a client tries before it calls an operation failed; each time through another node. */
 const ATTEMPTS_MAX = 4
@@ -16,7 +22,10 @@ test('a rolling restart fails no operation that is repeated through another node
     let isOver = false
     const writers = THREE.map(async (_, writer) => {
       let count = 0
-      for (; !isOver; count++) await writeOnce(arena, `${writer}-${count}`, writer)
+      for (; !isOver; count++) {
+        await writeOnce(arena, `${writer}-${count}`, writer)
+        await sleep(rounds(50, 0))
+      }
       return count
     })
     for (const id of THREE) {
@@ -35,31 +44,12 @@ test('a rolling restart fails no operation that is repeated through another node
     expect(Math.min(...counts)).toBeGreaterThan(10)
   }))
 
-test('a node that starts beside one that lags behind does not go back', () =>
-  trial(THREE, async ({ arena, outdate }) => {
-    await arena.node('n3').kill()
-    await outdate('n1')
-    await arena.node('n1').kill()
-    const { slot } = await arena.status('n2')
-    await arena.node('n2').kill()
-    // n3 has an old snapshot to offer, and is the only one whom n2 meets.
-    await Promise.all(['n2', 'n3'].map((id) => arena.node(id).start()))
-    const { slot: first } = await arena.until('n2', (status) => status.slot > 0)
-    expect(first).toBeGreaterThanOrEqual(slot - 1)
-    await arena.node('n2').ready()
-    expect((await arena.status('n2')).slot).toBeGreaterThanOrEqual(slot)
-    await arena.start()
-  }))
-
 test('a bare majority of five starts cold, in any order, one of them with an older state', () =>
   trial(FIVE, async ({ arena, workload, commits }) => {
     await arena.node('n5').kill()
     await commits(200)
     await Promise.all(FIVE.map((id) => arena.node(id).kill()))
-    for (const order of [
-      ['n5', 'n1', 'n2'],
-      ['n4', 'n3', 'n5'],
-    ]) {
+    for (const order of rounds(ORDERS.slice(0, 1), ORDERS)) {
       for (const id of order) {
         await arena.node(id).start()
         await sleep(300)

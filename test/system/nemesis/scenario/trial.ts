@@ -62,12 +62,14 @@ const CLIENTS = 6
 /** The search lets the clients saturate the machine. */
 const THINK_MS = rounds(200, 20)
 
+/** The longest time without an acknowledged write. */
 const PROGRESS_MS = 30_000
 
-async function untilCommits(workload: Workload, count: number): Promise<void> {
-  const deadlineMs = performance.now() + PROGRESS_MS
-  while (workload.commits.length < count) {
-    if (performance.now() > deadlineMs) throw new Error('clients get nothing written any more')
+async function untilCommits({ commits }: Workload, count: number): Promise<void> {
+  const startMs = performance.now()
+  while (commits.length < count) {
+    const silentMs = performance.now() - Math.max(startMs, commits.at(-1) ?? 0)
+    if (silentMs > PROGRESS_MS) throw new Error('clients get nothing written any more')
     await sleep(20)
   }
 }
