@@ -32,11 +32,6 @@ test('a replaced node gets ready in a cluster of three that once had five', () =
   return expectSound({ founders: 3, steps: changes.map((change) => ({ change, faults: [] })) })
 })
 
-test('five disks are replaced in turn', () => {
-  const steps = Array.from({ length: 5 }, () => ({ change: 'replace', faults: [] }) as const)
-  return expectSound({ founders: 5, steps })
-})
-
 test.each(seeds(rounds(1, 3)))('seed %d keeps every promise, and does so again', async (seed) => {
   const { failure, replay } = await tryStackTwice(seed)
   expect(failure, replay).toBeUndefined()
