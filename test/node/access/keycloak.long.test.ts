@@ -1,9 +1,11 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { describeGroups } from '../../../src/safeguards/user-text.ts'
+import { SHORT_LIVED } from '../../support/fixture/jvm.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, startCompany } from './fixture.ts'
@@ -14,20 +16,31 @@ const SECRET = 'a-b_c.d'
 
 const isMavenMissing = spawnSync('mvn', ['--version']).error !== undefined
 
+/** Kept from run to run, because the first start spends most of its time on a build step. */
+const HOME = join(tmpdir(), `aether-test-keycloak-${VERSION}`)
+const HAS_STARTED = join(HOME, 'has-started')
+
+function unpackKeycloak() {
+  rmSync(HOME, { recursive: true, force: true })
+  mkdirSync(HOME)
+  const cwd = temporaryDirectory()
+  const artifact = `-Dartifact=org.keycloak:keycloak-quarkus-dist:${VERSION}:tar.gz`
+  execFileSync('mvn', ['-B', '-q', 'dependency:copy', artifact, `-DoutputDirectory=${cwd}`], {
+    cwd,
+  })
+  const archive = join(cwd, `keycloak-quarkus-dist-${VERSION}.tar.gz`)
+  execFileSync('tar', ['xzf', archive, '--strip-components=1'], { cwd: HOME })
+}
+
 /** Keycloak from Maven's repository, on loopback. It returns the URL and a client of its API. */
 async function startKeycloak() {
-  const home = temporaryDirectory()
-  const artifact = `-Dartifact=org.keycloak:keycloak-quarkus-dist:${VERSION}:tar.gz`
-  execFileSync('mvn', ['-B', '-q', 'dependency:copy', artifact, `-DoutputDirectory=${home}`], {
-    cwd: home,
-  })
-  execFileSync('tar', ['xzf', `keycloak-quarkus-dist-${VERSION}.tar.gz`], { cwd: home })
+  if (!existsSync(HAS_STARTED)) unpackKeycloak()
   const port = await freePort()
   const flags = ['start-dev', '--http-host=127.0.0.1', `--http-port=${port}`, '--db=dev-mem']
-  const child = spawn(join(home, `keycloak-${VERSION}/bin/kc.sh`), flags, {
+  const child = spawn(join(HOME, 'bin/kc.sh'), flags, {
     env: {
       ...process.env,
-      JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1',
+      JAVA_OPTS: `${SHORT_LIVED.join(' ')} -Xms256m -Xmx512m`,
       KC_BOOTSTRAP_ADMIN_USERNAME: 'admin',
       KC_BOOTSTRAP_ADMIN_PASSWORD: 'admin',
     },
@@ -54,6 +67,7 @@ async function startKeycloak() {
     return (await response.json()).access_token
   }
   await vi.waitFor(adminToken, { timeout: 8 * 60_000, interval: 1_000 })
+  writeFileSync(HAS_STARTED, '')
   const send = async (method: string, path: string, body: object) => {
     const headers = {
       Authorization: `Bearer ${await adminToken()}`,
