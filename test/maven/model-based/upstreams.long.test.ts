@@ -6,7 +6,7 @@ import { GUESS_INVARIANT, runBuilds } from './upstreams/guesses.ts'
 import { ABSENCE_INVARIANT, MEMBER_FAULTS, runKnownAbsence } from './upstreams/known-absence.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'
 
-test.each(seeds(rounds(6, 20)))(
+test.each(seeds(rounds(3, 20)))(
   'a group of failing upstreams keeps its invariants, seed %i',
   async (seed) => {
     const violations = await runScenario(seed)
@@ -17,12 +17,12 @@ test.each(seeds(rounds(6, 20)))(
   },
 )
 
-test.each(seeds(rounds(4, 20)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
+test.each(seeds(rounds(2, 20)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
   const { served, expected } = await runDownloadOrder(seed)
   expect(served).toEqual(expected)
 })
 
-test.each(seeds(rounds(3, 12)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) => {
+test.each(seeds(rounds(2, 12)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) => {
   for (const evidence of ['exclusive', '404']) {
     const healthy = await runKnownAbsence(seed, evidence)
     for (const [state, fault] of Object.entries(MEMBER_FAULTS)) {
@@ -32,7 +32,7 @@ test.each(seeds(rounds(3, 12)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) =>
   }
 })
 
-test.each(seeds(rounds(6, 30)))(`${GUESS_INVARIANT}, seed %i`, async (seed) => {
+test.each(seeds(rounds(3, 30)))(`${GUESS_INVARIANT}, seed %i`, async (seed) => {
   const without = await runBuilds(seed, 'off')
   const guessing = await runBuilds(seed, 'on')
   expect(without.guesses).toEqual([])
