@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { gradle } from './gradle.ts'
-import { dependency, GROUP, GROUP_PATH, isInstalled, type Run } from './maven.ts'
+import { useGradleDaemon } from './gradle.ts'
+import { dependency, GROUP, GROUP_PATH, isInstalled, type Run, run } from './maven.ts'
 import { startProxy } from './meddling-proxy.ts'
 import { isSkipped, maven } from './parallel-fixture.ts'
 
@@ -15,6 +15,7 @@ const TIMEOUT_MS = 400_000
 const lacksGradle =
   process.env['AETHER_REQUIRE_CLIENTS'] !== '1' && !isInstalled('which', 'gradle-current')
 
+const gradle = useGradleDaemon()
 let company: Awaited<ReturnType<typeof startCompany>>
 let job: Actor
 
@@ -130,7 +131,7 @@ test.skipIf(lacksGradle)(
           }
         }`,
       }),
-      release: (project) => gradle(project, 'publish', home, 'gradle-current'),
+      release: (cwd) => run(gradle, ['-g', home, 'publish'], { cwd }),
       output: 'build/libs',
       deployedFirst: [
         `${GROUP}.inner:core`,
