@@ -2,12 +2,17 @@
  * Downloads and builds what the heavy tests need, so that it counts against no test's time limit.
  *
  *   npm run test:fetch                  for the gate: Maven's and npm's caches, the previous release
- *   npm run test:fetch -- --all         also every supported Maven
+ *   npm run test:fetch -- --all         also every supported Maven, and the air gap's upstream
  *   npm run test:fetch -- <version>...  only these releases
  */
 import { cpSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { downloadNode } from '../../scripts/pinned-node.ts'
+import {
+  downloadFilesOf,
+  GRADLE_PROJECT,
+  MAVEN_PROJECT,
+} from '../system/clients/air-gap-projects.ts'
 import { MAVEN_VERSIONS, Maven, PLUGIN_CACHE, type Run, run } from '../system/clients/maven.ts'
 import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
@@ -39,7 +44,7 @@ async function fetchMavens(): Promise<void> {
   for (const version of versions) await maven.fetchMaven(version)
 }
 
-/** Records the classes that a deploy loads, which saves each later build a quarter of its time. */
+/** Records the classes that a deploy loads, which saves each later build a sixth of its time. */
 async function recordMavenClasses(): Promise<void> {
   const maven = new Maven(temporaryDirectory(), (await startServer()).url)
   const cwd = maven.project({
@@ -74,7 +79,8 @@ async function fetchNodes(): Promise<void> {
 function startJobs(args: readonly string[]): Promise<unknown>[] {
   if (args.length > 0 && !args.includes('--all')) return [buildReleases(args)]
   const releases = buildReleases([PREVIOUS_RELEASE])
-  return [releases, fetchMavens(), fetchSpring(), fetchNodes()]
+  const airGap = args.includes('--all') ? [MAVEN_PROJECT, GRADLE_PROJECT].map(downloadFilesOf) : []
+  return [releases, fetchMavens(), fetchSpring(), fetchNodes(), ...airGap]
 }
 
 const results = await Promise.allSettled(startJobs(process.argv.slice(2)))
