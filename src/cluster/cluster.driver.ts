@@ -345,7 +345,9 @@ async function openExternalStore(
   const inodeOf = async (path: string) => (await stat(path, { bigint: true })).ino
   // The directory's own inode is not enough, because it is the same at the root of every volume.
   const inodes = `${await inodeOf(directory)}/${await inodeOf(`${directory}/chunks`)}`
-  return { store, cache, isMovingBack, requireOutside, dataDirectory: { incarnation, inodes } }
+  const dataDirectory = { incarnation, inodes }
+  const installationFile = `${directory}/object-store-folder`
+  return { store, cache, isMovingBack, requireOutside, dataDirectory, installationFile }
 }
 
 function openMember(

@@ -7,6 +7,7 @@ import {
   LEASES_KEY,
 } from '../../../src/cluster/blob/offload/deletion-lease.driver.ts'
 import { openS3 } from '../../../src/storage/s3-client/s3.http.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { startProvider } from './provider.ts'
 
 const MINUTE = 60_000
@@ -32,7 +33,9 @@ async function start(state = new Map(), incarnation = 'a', inodes = '2/12') {
   }
   const store = await openS3({ bucket: 'bucket', prefix: '' })
   onTestFinished(() => store.close())
-  const objects = new ChunkObjects({ store, control, requireOutside: async () => {} })
+  const installationFile = `${temporaryDirectory()}/folder`
+  const requireOutside = async () => {}
+  const objects = new ChunkObjects({ store, control, installationFile, requireOutside })
   const dataDirectory = { incarnation, inodes }
   const options = { store, objects, control, dataDirectory, checkMs: MINUTE, report() {} }
   return Object.assign(new DeletionLease(options), { state })

@@ -10,6 +10,7 @@ import {
   readAll,
 } from '../../support/conformance/blob-store.ts'
 import { rounds } from '../../support/fixture/seed.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
 const MIB = 1_024 * 1_024
@@ -48,7 +49,9 @@ function testsWith(server: string) {
       const cache = await ChunkCache.open({ disk, directory: CACHE, space, bytesMax })
       const store = await openS3({ bucket: BUCKET, prefix })
       const dataDirectory = { incarnation: 'disk', inodes: '2/12' }
-      return { store, cache, isMovingBack, requireOutside: async () => {}, dataDirectory }
+      const installationFile = `${temporaryDirectory()}/folder`
+      const requireOutside = async () => {}
+      return { store, cache, isMovingBack, requireOutside, dataDirectory, installationFile }
     }
     const world = await BlobWorld.open({ nodes, replicas: nodes, maintenance: true, outside })
     onTestFinished(async () => {

@@ -16,6 +16,7 @@ import type { ControlOperation, ControlStore, Revision } from '../../../base/por
 import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
+import { readInstallation, saveInstallation } from './installation-file.disk.ts'
 import { unavailableError, valueOrThrow } from './store-errors.ts'
 
 /** Control key of the installation name. Absent if the cluster has never had an object store. */
@@ -34,6 +35,8 @@ export type Control = Pick<ControlStore, 'get' | 'write'>
 export type ChunkObjectsOptions = {
   readonly store: ObjectStore
   readonly control: Control
+  /** Path of this node's copy of the installation name. */
+  readonly installationFile: string
   /** Rejects if the store is a service of this same cluster. */
   readonly requireOutside: () => Promise<void>
 }
@@ -45,6 +48,7 @@ export type ChunkObjectsOptions = {
 export class ChunkObjects {
   readonly #store: ObjectStore
   readonly #control: Control
+  readonly #installationFile: string
   readonly #requireOutside: () => Promise<void>
   #installation: string | undefined
   #isUrlRecorded = false
@@ -54,7 +58,8 @@ export class ChunkObjects {
    */
   #isWritable = false
 
-  constructor({ store, control, requireOutside }: ChunkObjectsOptions) {
+  constructor({ store, control, installationFile, requireOutside }: ChunkObjectsOptions) {
+    this.#installationFile = installationFile
     this.#requireOutside = requireOutside
     this.#store = store
     this.#control = control
@@ -153,11 +158,15 @@ export class ChunkObjects {
    */
   async installation(): Promise<string> {
     const key = INSTALLATION_KEY
+    const path = this.#installationFile
     while (this.#installation === undefined) {
       this.#installation = valueOrThrow(await this.#control.get(key))?.value
-      if (this.#installation !== undefined) break
-      const value = randomBytes(8).toString('hex')
-      await writeIf(this.#control, { kind: 'put', key, value }, 'absent')
+      if (this.#installation === undefined) {
+        const value = (await readInstallation(path)) ?? randomBytes(8).toString('hex')
+        await writeIf(this.#control, { kind: 'put', key, value }, 'absent')
+      } else {
+        await saveInstallation(path, this.#installation)
+      }
     }
     return this.#installation
   }

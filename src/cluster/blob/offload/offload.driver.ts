@@ -24,6 +24,8 @@ export type ExternalStore = {
   /** Rejects if the store is a service of the cluster that owns `control`. */
   readonly requireOutside: (control: Pick<Control, 'get'>) => Promise<void>
   readonly dataDirectory: DataDirectoryId
+  /** Path of this node's copy of the installation name. */
+  readonly installationFile: string
 }
 
 export type OffloadOptions = ExternalStore &
@@ -89,7 +91,8 @@ export class Offload {
   constructor(options: OffloadOptions) {
     const { store, cache, control, catalog, index, isCoordinator, report, tickMs } = options
     const requireOutside = () => options.requireOutside(control)
-    const objects = new ChunkObjects({ store, control, requireOutside })
+    const { installationFile } = options
+    const objects = new ChunkObjects({ store, control, installationFile, requireOutside })
     const checkMs = tickMs === undefined ? CHECK_MS : TEST_TICKS_PER_CHECK * tickMs
     this.#options = options
     this.#objects = objects
