@@ -123,6 +123,8 @@ function isOutdated(bundle, root) {
 function useCompileCache({ prunes }) {
   const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
   const caches = XDG_CACHE_HOME || LOCALAPPDATA
+  // The home of the package's user is its configuration directory.
+  if (!caches && HOME === '/etc/aether') return
   try {
     const { uid, mode } = statSync(caches || HOME)
     const isPrivate =
