@@ -165,6 +165,8 @@ async function build(files: Record<string, string>): Promise<string> {
     '-Dmdep.outputFile=class-path',
     '-Dmaven.install.skip',
     '-Dmaven.test.skip',
+    // The daemon would outlive the tests.
+    '-Dkotlin.compiler.daemon=false',
     `-Dmaven.repo.local=${DOWNLOADS}`,
     `-DaltDeploymentRepository=here::default::file://${cwd}/deployed`,
   ]
