@@ -1,5 +1,5 @@
 /** Caches on three nodes under the load of `redis-benchmark`, while each node is killed once. */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -44,7 +44,7 @@ function load(id: string): void {
   const { port, username, password } = connectionTo(id)
   const args = `-p ${port} --user ${username} -a ${password} -t set,get -c 10 -r 10000 -q`
   let isOver = false
-  let child
+  let child: ChildProcess
   const running = (async () => {
     for (; !isOver; await sleep(rounds(2_000, 500))) {
       const length = rounds('-n 500', '-l')
