@@ -112,8 +112,6 @@ export default defineConfig({
         name: 'heavy',
         include: HEAVY_TIER,
         exclude: [...ALONE, testsIn(CONTAINERS)],
-        // Many of these files wait for a cluster's deadlines, while the others keep the cores busy.
-        maxWorkers: availableParallelism() + 1,
         testTimeout: 10 * MINUTE,
       }),
       project({ ...SERIAL, name: 'serial', include: ALONE }),
