@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { rounds, SEED } from '../../../support/fixture/seed.ts'
+import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../../sim/random.ts'
 import { Arena, type ArenaOptions } from '../arena.ts'
 import { checkHistory } from '../history.ts'
@@ -28,7 +28,6 @@ export async function trial(
   const workload = new Workload({
     random: new Random(SEED).split('workload'),
     clients: CLIENTS,
-    thinkMs: THINK_MS,
     name: 'trial',
     nodes: () => arena.nodes(),
     credentials: () => arena.cluster.credentials,
@@ -59,17 +58,12 @@ export async function trial(
 
 const CLIENTS = 6
 
-/** The search lets the clients saturate the machine. */
-const THINK_MS = rounds(200, 20)
-
-/** The longest time without an acknowledged write. */
 const PROGRESS_MS = 30_000
 
-async function untilCommits({ commits }: Workload, count: number): Promise<void> {
-  const startMs = performance.now()
-  while (commits.length < count) {
-    const silentMs = performance.now() - Math.max(startMs, commits.at(-1) ?? 0)
-    if (silentMs > PROGRESS_MS) throw new Error('clients get nothing written any more')
+async function untilCommits(workload: Workload, count: number): Promise<void> {
+  const deadlineMs = performance.now() + PROGRESS_MS
+  while (workload.commits.length < count) {
+    if (performance.now() > deadlineMs) throw new Error('clients get nothing written any more')
     await sleep(20)
   }
 }
