@@ -49,13 +49,15 @@ const ALONE = [
 const MINUTE = 60_000
 
 /**
- * Makes full garbage collections rarer in a process that many files share. By default they take a
- * fifth of its time, because every 64 MiB of buffers makes V8 mark all loaded modules.
+ * By default, full garbage collections take a fifth of a worker's time, because every 64 MiB of
+ * buffers makes V8 mark all loaded modules.
  */
-const SHARED_PROCESS: Suite = {
-  isolate: false,
-  execArgv: ['--initial-old-space-size=384', '--external-memory-accounted-in-global-limit'],
-}
+const RARE_COLLECTIONS = [
+  '--initial-old-space-size=384',
+  '--external-memory-accounted-in-global-limit',
+]
+
+const SHARED_PROCESS: Suite = { isolate: false, execArgv: RARE_COLLECTIONS }
 
 /** The suites of `npm test` and `test:slow`. Many tests wait for a process or a disk, so workers exceed cores. */
 const QUICK: Suite = {
@@ -64,8 +66,14 @@ const QUICK: Suite = {
   sequence: { groupOrder: 1 },
 }
 
+const HEAVY: Suite = {
+  testTimeout: 10 * MINUTE,
+  execArgv: RARE_COLLECTIONS,
+  setupFiles: ['test/support/fixture/few-partitions.ts'],
+}
+
 /** The suites whose files run one at a time, after all other suites. */
-const SERIAL: Suite = { maxWorkers: 1, testTimeout: 10 * MINUTE, sequence: { groupOrder: 2 } }
+const SERIAL: Suite = { maxWorkers: 1, sequence: { groupOrder: 2 } }
 
 export default defineConfig({
   test: {
@@ -90,7 +98,10 @@ export default defineConfig({
       report === undefined
         ? reporters
         : [...reporters, new EarlyErrorReporter(), ['json', { outputFile: report }]],
-    tags: [{ name: 'ci', description: 'A journey: a heavy test that `.ci/run` runs too.' }],
+    tags: [
+      { name: 'ci', description: 'A journey: a heavy test that `.ci/run` runs too.' },
+      { name: 'full-size', description: 'A heavy file whose nodes have all 1,024 partitions.' },
+    ],
     projects: [
       project({
         ...QUICK,
@@ -109,12 +120,12 @@ export default defineConfig({
         ...SHARED_PROCESS,
       }),
       project({
+        ...HEAVY,
         name: 'heavy',
         include: HEAVY_TIER,
         exclude: [...ALONE, testsIn(CONTAINERS)],
-        testTimeout: 10 * MINUTE,
       }),
-      project({ ...SERIAL, name: 'serial', include: ALONE }),
+      project({ ...HEAVY, ...SERIAL, name: 'serial', include: ALONE }),
       project({
         ...SERIAL,
         name: 'containers',

@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../support/fixture/environment.ts'

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { excluded } from '../../src/cluster/control/exclusion.ts'
 import { partitionOf } from '../../src/cluster/map/partitioning.ts'
 import { incompleteOperation, VERSION_UNKNOWN } from '../../src/cluster/map/replica/promise.ts'
+import { PARTITION_COUNT } from '../../src/cluster/partition/index.ts'
 import { localDisk } from '../../src/storage/disk.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openStorage } from '../../src/storage/storage.disk.ts'
@@ -61,7 +62,7 @@ test('one survivor of three goes on with all files, refuses the others, and grow
   await n3.kill()
   expect(await recover(n2)).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/n1, n3[\s\S]*n2 .* 1024 /),
+    stdout: expect.stringMatching(`n1, n3[^]*n2 .* ${PARTITION_COUNT} `),
     stderr: expect.stringContaining('--others-are-off'),
   })
   expect(await recover(n2, '--others-are-off')).toMatchObject({ exitCode: 0 })
@@ -107,7 +108,7 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   }
   await storage.close()
   const plan = JSON.parse((await recover(survivor, '--others-are-off', '--json')).stdout)
-  expect(plan.lostPartitions).toBeGreaterThan(300)
+  expect(plan.lostPartitions).toBeGreaterThan(0.3 * PARTITION_COUNT)
   expect(plan.missingChunks).toBeGreaterThan(0)
 
   await survivor.start()

@@ -1,4 +1,7 @@
-/** A node as a process, on a disk whose reads wait until the test releases them. */
+/**
+ * A node as a process, on a disk whose reads wait until the test releases them.
+ * @module-tag full-size
+ */
 import { hash } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'

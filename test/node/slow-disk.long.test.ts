@@ -1,4 +1,7 @@
-/** Three nodes as processes. strace delays each sync of one of them by three seconds. */
+/**
+ * Three nodes as processes. strace delays each sync of one of them by three seconds.
+ * @module-tag full-size
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'

@@ -16,7 +16,7 @@ export function partitionOf(
   consistency: Consistency = 'strong',
 ): PartitionId {
   const digest = sha256(encodeBinary((writer) => writer.sizedText(space).sizedText(partitionKey)))
-  const row = ((digest[0] as number) << 2) | ((digest[1] as number) >> 6)
+  const row = (((digest[0] as number) << 2) | ((digest[1] as number) >> 6)) % PARTITION_COUNT
   return (consistency === 'strong' ? row : PARTITION_COUNT + row) as PartitionId
 }
 

@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { rounds, SEED } from '../../support/fixture/seed.ts'

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
+import { PARTITION_COUNT } from '../../../src/cluster/partition/index.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { type Answer, Client, head, Wire } from '../../maven/protocol/client.ts'
@@ -108,7 +109,7 @@ test('the members say how they are', async () => {
   await expect
     .poll(async () => (await status()).members[0], { timeout: 20_000 })
     .toMatchObject({
-      replicas: 1_024,
+      replicas: PARTITION_COUNT,
       replicasBehind: 0,
       vitals: {
         boot: expect.stringMatching(/^[0-9a-f]{16}$/),

@@ -1,4 +1,7 @@
-/** Stopped clusters of earlier releases start on this version. */
+/**
+ * Stopped clusters of earlier releases start on this version.
+ * @module-tag full-size
+ */
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import manifest from '../../../package.json' with { type: 'json' }

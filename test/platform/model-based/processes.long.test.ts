@@ -1,4 +1,7 @@
-/** Short sequences of deployments against the model, with real processes. */
+/**
+ * Short sequences of deployments against the model, with real processes.
+ * @module-tag full-size
+ */
 import { test } from 'vitest'
 import { begin, expectSeamlessUpgrade } from './real-sequences.ts'
 

@@ -1,4 +1,7 @@
-/** This benchmark puts parts of a node together by itself, and no type checker reads it. */
+/**
+ * This benchmark puts parts of a node together by itself, and no type checker reads it.
+ * @module-tag full-size
+ */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,6 +1,7 @@
 /**
  * The short form of `npm run bench -- year`. It asserts counts and bytes, which do not depend on
  * the machine's speed.
+ * @module-tag full-size
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

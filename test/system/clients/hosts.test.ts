@@ -1,4 +1,7 @@
-/** A journey on the test bed of three hosts, while all their traffic is captured. */
+/**
+ * A journey on the test bed of three hosts, while all their traffic is captured.
+ * @module-tag full-size
+ */
 
 import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** The README and the lessons: their commands run as printed, but on free ports. */
+/**
+ * The README and the lessons: their commands run as printed, but on free ports.
+ * @module-tag full-size
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
+import { PARTITION_COUNT } from '../../../src/cluster/partition/index.ts'
 import { rounds } from '../../support/fixture/seed.ts'
 import { type BalancedRequest, missingForBed, PUBLIC_URL, TestBed, until } from '../hosts/bed.ts'
 import { Builds, type HeldBuild } from '../hosts/builds.ts'
@@ -84,7 +85,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       skip(lacksGradle, `${GRADLE} is not installed`)
       await bed.untilFullStrength()
       expect(JSON.parse(await bed.aether('cluster', 'status', '--json')).zones).toEqual([
-        { name: 'east', isNeededForQuorum: true, dependentPartitions: 1_024 },
+        { name: 'east', isNeededForQuorum: true, dependentPartitions: PARTITION_COUNT },
         { name: 'west', isNeededForQuorum: false, dependentPartitions: 0 },
       ])
       await expectSuccess([GRADLE, ...mavensFor(ZONE_LOSS)], ZONE_LOSS, 'west')

@@ -1,4 +1,7 @@
-/** The first commands of the README and the manual, with an empty home and no JDK on the PATH. */
+/**
+ * The first commands of the README and the manual, with an empty home and no JDK on the PATH.
+ * @module-tag full-size
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'

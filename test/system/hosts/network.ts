@@ -100,7 +100,8 @@ export class Machine {
     const ids = [`--reuid=${this.uid}`, `--regid=${this.uid}`, '--clear-groups']
     const user = asRoot ? [] : ['setpriv', ...ids]
     const [program, ...args] = [...this.prefix, ...user, 'env', '-C', this.directory, ...command]
-    const own = { PATH, HOME: this.directory, TMPDIR: join(this.directory, 'tmp') }
+    const { NODE_OPTIONS } = process.env
+    const own = { PATH, NODE_OPTIONS, HOME: this.directory, TMPDIR: join(this.directory, 'tmp') }
     return spawn(program!, args, { env: { ...own, ...env } })
   }
 

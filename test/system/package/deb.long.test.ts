@@ -1,4 +1,7 @@
-/** The life of a server that is installed from the .deb, on a bare system with a real systemd. */
+/**
+ * The life of a server that is installed from the .deb, on a bare system with a real systemd.
+ * @module-tag full-size
+ */
 import { copyFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'

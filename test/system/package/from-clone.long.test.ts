@@ -1,4 +1,7 @@
-/** The install page, on a bare system that has only what the page asks for: Node and a clone. */
+/**
+ * The install page, on a bare system that has only what the page asks for: Node and a clone.
+ * @module-tag full-size
+ */
 import { once } from 'node:events'
 import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'

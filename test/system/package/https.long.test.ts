@@ -1,4 +1,7 @@
-/** The HTTPS guide on a bare system with the .deb. Pebble and the clients are on another machine. */
+/**
+ * The HTTPS guide on a bare system with the .deb. Pebble and the clients are on another machine.
+ * @module-tag full-size
+ */
 import { hash, X509Certificate } from 'node:crypto'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

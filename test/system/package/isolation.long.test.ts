@@ -1,4 +1,7 @@
-/** Applications under the package run as separate users, also after an upgrade. */
+/**
+ * Applications under the package run as separate users, also after an upgrade.
+ * @module-tag full-size
+ */
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

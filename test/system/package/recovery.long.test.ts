@@ -1,4 +1,7 @@
-/** The manual's recovery of a lost server, on a second bare system with a real systemd. */
+/**
+ * The manual's recovery of a lost server, on a second bare system with a real systemd.
+ * @module-tag full-size
+ */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { basename } from 'node:path'

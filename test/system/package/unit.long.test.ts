@@ -1,4 +1,7 @@
-/** What the shipped units promise, under a real systemd. */
+/**
+ * What the shipped units promise, under a real systemd.
+ * @module-tag full-size
+ */
 import { existsSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { writeJar } from '../../cli/fixture.ts'

@@ -39,7 +39,8 @@ export type PodLauncher = (args: string[], write: (text: string) => void) => Pro
 export async function preparePod(pod, around: PodSurroundings): Promise<PodLauncher> {
   const [container] = pod.spec.containers
   const { runAsUser, runAsGroup } = pod.spec.securityContext
-  const env = { ...IMAGE_VARIABLES, ...(await variablesOf(pod, around)), PATH: process.env['PATH'] }
+  const { PATH, NODE_OPTIONS } = process.env
+  const env = { ...IMAGE_VARIABLES, ...(await variablesOf(pod, around)), PATH, NODE_OPTIONS }
   const readOnly = (from: string, to = from) => ['--ro-bind-try', from, to]
   const sandbox = [
     ...['/usr', '/bin', '/lib', '/lib64'].flatMap((path) => readOnly(path)),

@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
+import { PARTITION_COUNT } from '../../../../src/cluster/partition/index.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { ClusterFixture, sendRequest } from '../../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
@@ -41,7 +42,7 @@ test('a node with data takes in two empty ones, which serve its data when it is 
     const { members, partitions } = await status()
     return (
       members.length === 3 &&
-      members.every(({ role, replicas }) => role === 'voter' && replicas === 1_024) &&
+      members.every(({ role, replicas }) => role === 'voter' && replicas === PARTITION_COUNT) &&
       members.every(({ replicasBehind, vitals }) => replicasBehind === 0 && vitals?.hasAllChunks) &&
       partitions?.underReplicated === 0
     )

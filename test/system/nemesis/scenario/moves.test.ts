@@ -1,4 +1,8 @@
-/** Partitions move between real nodes. `sim/stack/moves.long.test.ts` has more moves, in virtual time. */
+/**
+ * Partitions move between real nodes. `sim/stack/moves.long.test.ts` has more moves, in virtual
+ * time.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { concurrently } from '../../../../src/base/concurrently.ts'
 import { aether } from '../../../cli/fixture.ts'

@@ -1,4 +1,7 @@
-/** Two nodes that do not reach each other, and a third one that reaches both. */
+/**
+ * Two nodes that do not reach each other, and a third one that reaches both.
+ * @module-tag full-size
+ */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { Client, noise } from '../../../maven/protocol/client.ts'

@@ -1,4 +1,8 @@
-/** Artifacts that are deployed to one node are on all of them, and stay when a node dies. Small ones: their bodies are in the map. */
+/**
+ * Artifacts that are deployed to one node are on all of them, and stay when a node dies. Small
+ * ones: their bodies are in the map.
+ * @module-tag full-size
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { sendRequest } from '../../../support/fixture/cluster.ts'

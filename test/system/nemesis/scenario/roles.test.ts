@@ -1,4 +1,8 @@
-/** Roles in the partitions while processes die, pause, and end in order. How long that takes is proved in virtual time, in `roles-simulation.long.test.ts`. */
+/**
+ * Roles in the partitions while processes die, pause, and end in order. How long that takes is
+ * proved in virtual time, in `roles-simulation.long.test.ts`.
+ * @module-tag full-size
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'

@@ -1,4 +1,7 @@
-/** Node failure scenarios, with all checkers: crashes, pauses, clock errors, slow or full disks. */
+/**
+ * Node failure scenarios, with all checkers: crashes, pauses, clock errors, slow or full disks.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../../src/base/ids.ts'
 import { SECOND } from '../world.ts'

@@ -1,4 +1,7 @@
-/** Single links that are cut while clients write, withdraw and read, in virtual time. */
+/**
+ * Single links that are cut while clients write, withdraw and read, in virtual time.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../random.ts'

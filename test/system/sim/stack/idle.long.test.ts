@@ -1,4 +1,7 @@
-/** A cluster whose nodes rest between heartbeats, in virtual time. */
+/**
+ * A cluster whose nodes rest between heartbeats, in virtual time.
+ * @module-tag full-size
+ */
 import { expect, test, vi } from 'vitest'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../random.ts'

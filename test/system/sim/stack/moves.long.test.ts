@@ -1,4 +1,7 @@
-/** Partitions move between nodes while clients write, in virtual time. */
+/**
+ * Partitions move between nodes while clients write, in virtual time.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../random.ts'

@@ -1,4 +1,7 @@
-/** Three nodes in virtual time, of which some have a tenth of a core. */
+/**
+ * Three nodes in virtual time, of which some have a tenth of a core.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { STALLED_MESSAGE } from '../../../../src/cluster/membership/liveness.driver.ts'
 import { FAILOVER_WAIT_MS, partitionsLed } from '../../../../src/cluster/partition/index.ts'

@@ -1,4 +1,7 @@
-/** Three nodes in virtual time, with disks on which each sync takes three seconds. */
+/**
+ * Three nodes in virtual time, with disks on which each sync takes three seconds.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { partitionsLed } from '../../../../src/cluster/partition/index.ts'
 import { SEED } from '../../../support/fixture/seed.ts'

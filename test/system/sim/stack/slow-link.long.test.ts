@@ -1,4 +1,7 @@
-/** Three nodes in virtual time, one of them behind a link of 4 Mbit/s. */
+/**
+ * Three nodes in virtual time, one of them behind a link of 4 Mbit/s.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import type { Digest, RequestId } from '../../../../src/base/ids.ts'
 import type { Cluster } from '../../../../src/cluster/cluster.driver.ts'

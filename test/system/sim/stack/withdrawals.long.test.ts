@@ -1,4 +1,7 @@
-/** Searches for old answers after a withdrawal, in virtual time. */
+/**
+ * Searches for old answers after a withdrawal, in virtual time.
+ * @module-tag full-size
+ */
 import { expect, test } from 'vitest'
 import { LEASE_MS } from '../../../../src/cluster/read-lease/grants.ts'
 import { rounds, SEED, seeds } from '../../../support/fixture/seed.ts'
