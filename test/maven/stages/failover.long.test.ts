@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Admin, startNode, through } from '../../backup/fixture.ts'

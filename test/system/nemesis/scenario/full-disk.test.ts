@@ -1,6 +1,7 @@
 /** The disk of one node is full, and the others have room. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
+import { PARTITION_COUNT } from '../../../../src/cluster/partition/index.ts'
 import { ClusterFixture, sendRequest } from '../../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { pomOf } from '../../bench/deploy.ts'
@@ -83,7 +84,7 @@ test('the others lead until it has room again, and every node takes uploads and 
   if (disk === undefined) return context.skip('this user may not mount a small disk')
   const taken = NODES.map((id) => [id, 201])
   const found = NODES.map((id) => [id, 200])
-  await expect.poll(() => ledBy('n3')).toBeGreaterThan(300)
+  await expect.poll(() => ledBy('n3')).toBeGreaterThan(0.3 * PARTITION_COUNT)
   const before = await ledBy('n3')
   expect(await deploys(1)).toEqual(taken)
   // So far that the node does not even learn of later tables: its log of the control state has no room for them.
