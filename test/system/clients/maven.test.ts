@@ -154,7 +154,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
   })
 
   // Versions differ in the responses that they accept for what is not there yet.
-  it.each(rounds(['3.9.16'], ['3.9.16', '3.10.2']))(
+  it.each(rounds(['3.9.16'], ['3.9.16', '3.10.3']))(
     'takes the first build from Maven %s too',
     async (version) => {
       const newer = await maven.fetchMaven(version)

@@ -8,7 +8,7 @@ import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import type { Upstream } from '../../support/fixture/upstream.ts'
 import { Developer } from './developer.ts'
-import { Maven } from './maven.ts'
+import { Maven, TESTED_NEWER_MAVENS } from './maven.ts'
 import {
   AETHER,
   installMaven,
@@ -98,7 +98,7 @@ async function build(actor: Actor, setup: string, command: string) {
   return { log, classPaths: classPathsIn(project) }
 }
 
-describe.skipIf(isSkipped).each(['3.9.16', '3.10.2', '4.0.0-rc-5'])('Maven %s', (version) => {
+describe.skipIf(isSkipped).each(TESTED_NEWER_MAVENS)('Maven %s', (version) => {
   test('--parallel resolves as the sequential collector does, and its bundle builds without it', async () => {
     const mvn = await installMaven(version)
     const expected = await buildWithoutAether(mvn, ['-Daether.dependencyCollector.impl=df'])

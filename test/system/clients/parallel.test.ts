@@ -103,7 +103,7 @@ describe.skipIf(isSkipped)('setup maven --parallel', () => {
     expect(unrequestedFiles(upstream, log)).toEqual([])
   })
 
-  test.each(['3.10.2', '4.0.0-rc-5'])('takes effect in Maven %s', async (version) => {
+  test.each(['3.10.3', '4.0.0-rc-5'])('takes effect in Maven %s', async (version) => {
     const { barriers, build } = await prepare()
     const log = await build(`${await installMaven(version)} -B -X validate`)
     expect(barriers).toMatchObject(ALL_CONCURRENT)

@@ -17,6 +17,7 @@ import {
   registryVariables,
 } from '../../support/fixture/fresh-machine.ts'
 import { freePort } from '../../support/fixture/port.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { ROOT } from '../deploy/tools.ts'
 
@@ -26,12 +27,13 @@ const MINUTE = 60_000
 const LEFT_OUT = /^(node|nodejs|npm|npx|java.*|jar|jshell|keytool|mvn|gradle)$/
 
 const RELEASES = [
-  { ...OLDEST_NODE, tags: ['ci'] },
-  { node: '>=26', npm: 'latest', tags: [] },
+  { ...OLDEST_NODE, tags: ['ci'], runsChecks: true },
+  // The gate itself runs the tests and the linter in a clean clone, with a current Node.
+  { node: '>=26', npm: 'latest', tags: [], runsChecks: rounds(false, true) },
 ]
 
 describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (release) => {
-  const { tags } = release
+  const { tags, runsChecks } = release
   let machine: Awaited<ReturnType<typeof freshMachine>>
 
   beforeAll(async () => {
@@ -66,19 +68,21 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     await expect(sendRequest(url)).rejects.toThrow()
   })
 
-  test("the README's second command passes the tests", async () => {
-    const output = await machine.run(commandOf('README.md', 'npm ci && npm test'))
-    expect(output).toMatch(/Tests +\d{4,} passed/)
-  })
+  if (runsChecks) {
+    test("the README's second command passes the tests", async () => {
+      const output = await machine.run(commandOf('README.md', 'npm ci && npm test'))
+      expect(output).toMatch(/Tests +\d{4,} passed/)
+    })
+
+    test('the linter and the other checks run', async () => {
+      await machine.run('git init --quiet && npm run lint && npm run unused && npm run types')
+    })
+  }
 
   test('a new slice project runs its test', async () => {
     const command = commandOf('docs/platform/typescript.md', 'npm install && npm test')
     const output = await machine.run(`npx aether slice new ~/demo && cd ~/demo && ${command}`)
     expect(output).toMatch(/ pass 1$/m)
-  })
-
-  test('the linter and the other checks run', async () => {
-    await machine.run('git init --quiet && npm run lint && npm run unused && npm run types')
   })
 
   test("the manual's installation from a Git URL starts", async () => {

@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { expect, test } from 'vitest'
 import { rounds, SEED, seeds } from '../../../support/fixture/seed.ts'
 import { simulateLifecycle } from './lifecycle.ts'
