@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { afterEach, expect, test } from 'vitest'
 import type { BlobReference, Digest } from '../../../src/base/ids.ts'
 import { blobOf, inPieces } from '../../support/conformance/blob-store.ts'

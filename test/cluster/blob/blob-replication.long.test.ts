@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { decodeRequest } from '../../../src/cluster/blob/replication/chunk-request.ts'

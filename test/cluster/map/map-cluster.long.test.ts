@@ -1,3 +1,4 @@
+/** @module-tag full-size */
 import { describe } from 'vitest'
 import type { DistributedMap } from '../../../src/base/port.ts'
 import type { Harness } from '../../support/conformance/harness.ts'
