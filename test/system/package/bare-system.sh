@@ -14,7 +14,7 @@ sources=/etc/apt/sources.list.d/$ID.sources
 release=${2:-$VERSION_CODENAME}
 sed "s/$VERSION_CODENAME/$release/g" "$sources" >"$root.${sources##*.}"
 
-mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus,sudo,curl \
+mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus,passwd,sudo,curl \
   --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/man/*' \
   --customize-hook='mkdir "$1/srv/packages" && cd "$1/srv/packages" &&
     APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qq -o APT::Sandbox::User=root download libatomic1' \
