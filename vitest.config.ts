@@ -42,8 +42,8 @@ const ALONE = [
   'test/system/first-commands/fresh-clone.long.test.ts',
   // Their nodes restart under load, within the time of a client's retries or a build.
   `${CLUSTER}/{deploys,keys,rolling-restart}.test.ts`,
-  // Their nodes keep their instances only if they restart within `TAKEOVER_MS`.
-  `${PLATFORM}/{upgrade,visitors}.test.ts`,
+  // Their nodes keep their instances only if they restart within `TAKEOVER_MS` or `LEASE_MS`.
+  `${PLATFORM}/{slow-restart,upgrade,visitors}.test.ts`,
 ]
 
 const MINUTE = 60_000

@@ -17,10 +17,22 @@ const AWAY_MS = 15_000
 const directory = temporaryDirectory()
 const SLOW = join(directory, 'slow')
 
-/** The program, after a pause. */
+/** Stopping, reconnecting and loading the repository take the rest of `AWAY_MS`, and a little more. */
+const SILENT_MS = 13_000
+
+/**
+ * The program, which listens no sooner than `SILENT_MS` after its start. A pause before the start
+ * would add to the start's own time, and exceed the instances' lease on a slow machine.
+ */
 const LAUNCHER = `import { existsSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-if (existsSync('${SLOW}') && !process.argv.includes('--check')) await sleep(${AWAY_MS})
+import { Server } from 'node:net'
+if (existsSync('${SLOW}') && !process.argv.includes('--check')) {
+  const { listen } = Server.prototype
+  Server.prototype.listen = function (...args) {
+    setTimeout(() => listen.apply(this, args), Math.max(0, ${SILENT_MS} - performance.now()))
+    return this
+  }
+}
 await import('${join(ROOT, 'bin/aether.mjs')}')`
 
 const site = new Site()
