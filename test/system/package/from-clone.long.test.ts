@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { stripVTControlCharacters } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import {
   copyTrackedFiles,
@@ -48,7 +49,7 @@ describe('a bare system with a clone', SUITE, () => {
     const [build, install] = manualBlocks('operate/install.md', 'Install and run', 'sh')
     const commands = `${build}${install}`.replace(/^mvn /m, 'cd examples/hello\n$&')
     const output = await machine().run(`${variables}\ncd aether\n${commands}`, USER)
-    expect(output).toMatch(/Uploaded to aether.*hello.*\.jar/)
+    expect(stripVTControlCharacters(output)).toMatch(/Uploaded to aether.*hello.*\.jar/)
     expect(await machine().run('aether search hello')).toContain('SNAPSHOT')
   })
 })
