@@ -89,7 +89,8 @@ export class Project {
     const repository = `maven { url = '${origin}/repository/public'; allowInsecureProtocol = true }`
     writeFileSync(join(this.#directory, 'build.gradle'), buildScript(repository))
     const flags = ['--no-daemon', '--gradle-user-home', this.#gradleHome]
-    return ['gradle-current', ...flags, 'distTar']
+    // Gradle would otherwise copy the files that it finds in ~/.m2, after a HEAD request.
+    return ['gradle-current', ...flags, `-Dmaven.repo.local=${this.#mavenLocal}`, 'distTar']
   }
 }
 
