@@ -119,6 +119,15 @@ export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
+/**
+ * Stops V8 from allocating objects in the old generation because earlier ones from the same code
+ * lived long. After a burst of slow requests, as when a proxy fills, it would go on doing so for
+ * fast ones, whose garbage then survives every minor collection.
+ */
+export function disablePretenuring(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
 /** Heap size up to which growth is not limited, so that collections stay rare. */
 const UNLIMITED_HEAP_BYTES = 64 * 1_024 ** 2
 

@@ -5,7 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { AdminTokenFiles } from '../base/admin-token-files.ts'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
-import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
+import {
+  countBuffersAsHeap,
+  disablePretenuring,
+  releaseMemoryWhenIdle,
+} from '../base/garbage-collector.process.ts'
 import { RUNTIME_DIRECTORY } from '../base/local-access.disk.ts'
 import { limitMallocReserve } from '../base/malloc.process.ts'
 import { VERSION } from '../base/program-version.disk.ts'
@@ -123,6 +127,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     return { stopped: startOnceEnrolled(config.value, signals, systemd, options) }
   }
   countBuffersAsHeap()
+  disablePretenuring()
   limitMallocReserve()
   releaseMemoryWhenIdle({ isHeapSmall: true, memoryBytes: machineMemoryBytes() })
   // Only this user may read the data, even if the data directory is accessible to others.

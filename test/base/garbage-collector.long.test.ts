@@ -91,6 +91,20 @@ test('garbage in a busy heap does not grow to several times what is live', async
   expect(peakBytes).toBeLessThan(2.5 * liveBytes)
 }, 60_000)
 
+test('short-lived objects stay young after long-lived ones from the same code', async () => {
+  const grownBytes = await printedBy(`
+    const oldBytes = () =>
+      v8.getHeapSpaceStatistics().find((it) => it.space_name === 'old_space').space_used_size
+    const request = (at) => ({ at })
+    collector.disablePretenuring()
+    globalThis.slow = Array.from({ length: 3_000_000 }, (_, at) => request(at))
+    collector.runCollector('major')
+    const beforeBytes = oldBytes()
+    for (let at = 0; at < 1_000_000; at++) globalThis.fast = request(at)
+    console.log(oldBytes() - beforeBytes)`)
+  expect(grownBytes).toBeLessThan(16e6)
+})
+
 test('buffers that are reported as discarded do not gather', async () => {
   const peakBytes = await printedBy(`
     let peakBytes = 0
