@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { connectToPeer, PeerLinks, ServiceListener } from 'aether/slice/service'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { derivePreSharedKey } from '#pre-shared-key'
@@ -53,12 +53,16 @@ async function echo(socket, text = 'the marker'): Promise<string> {
   return `${await once(socket, 'data')}`
 }
 
+/** Enough for a handshake through the relay. On a busy machine, a sleep may allow only one turn. */
+const TURNS_PER_SECOND = 20
+
 /** Lets seconds pass for the links until `isDone`, and returns how many. */
 async function secondsUntil(isDone: () => boolean, eachSecond = async () => {}): Promise<number> {
   let seconds = 0
   for (; !isDone(); seconds++) {
     vi.advanceTimersByTime(1_000)
     await eachSecond()
+    for (let turn = 0; turn < TURNS_PER_SECOND; turn++) await nextTurn()
     await sleep(10)
   }
   return seconds
